@@ -6,7 +6,6 @@ import { execFileSync } from "node:child_process";
 import { rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { bundleEntryPoint } from "../../scripts/images/bundle";
-import { POD_NODEJS_BINARY } from "../../scripts/images/node";
 import { FaultTestCluster } from "../faults/members/cluster";
 import { getIsolatedRunDirectory, runInNamespaces } from "../kit/faults/isolate";
 import type { FaultTestMember } from "../faults/members/member";
@@ -62,8 +61,6 @@ async function startClusters(directory: string): Promise<LoadedCluster[]> {
   const shared = {
     directory,
     shimLibrary,
-    nodeBinary: POD_NODEJS_BINARY,
-    bundleDirectory: directory,
     volumeBacking: "loop",
   } as const;
   const clusters: LoadedCluster[] = [];

@@ -1,7 +1,7 @@
 /** A sandbox cluster with default settings, which serves one trial after another. */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { createConnection, type Connection } from "mysql2/promise";
+import type { Connection } from "mysql2/promise";
 import { parseDurationMs } from "../../../api/kinds/duration";
 import { applyClusterDefaults } from "../../../api/kinds/mysqlcluster";
 import { resourceNames } from "../../../api/kinds/names";
@@ -17,6 +17,7 @@ import { FailoverTrialClients } from "../trials/clients";
 import { PorpoiseTrialCluster } from "../trials/porpoise";
 import { assertProgramOfBuild, hashFile, type Build } from "./builds";
 import { WRITE_LOAD, WRITERS } from "./clientFindings";
+import { openConnection } from "../../kit/process/query";
 
 export const CLUSTER: ClusterRef = { namespace: "bench-incidents", name: "shop" };
 export const RECOVERY_TIMEOUT_MS = 180_000;
@@ -121,9 +122,7 @@ export class IncidentCluster {
   async connectAsRoot(member: Member): Promise<Connection> {
     const { password } = await readSecret(CLUSTER.namespace, resourceNames.rootSecret(CLUSTER.name));
     const socketPath = await this.resolvePath(member, POD_PATHS.mysqlSocket);
-    const connection = await createConnection({ socketPath, user: "root", password });
-    connection.on("error", () => undefined);
-    return connection;
+    return openConnection({ socketPath, user: "root", password });
   }
 
   private async resolvePath({ pod, podKey }: Member, path: string): Promise<string> {

@@ -5,18 +5,15 @@ import { join } from "node:path";
 import { CHECKOUT_ROOT } from "../../../scripts/lib/directories";
 import { formatWriterRowKey, WRITE_LOAD_TABLE, type InstanceDataSnapshot } from "../../kit/clients/member";
 import { findLongestWriteGap } from "../../kit/clients/outage";
-import {
-  LOOPBACK_PORTS,
-  LoopbackCluster,
-  TEST_MYSQL_ACCOUNTS,
-  type LoopbackInstance,
-} from "../../kit/process/cluster";
+import { LOOPBACK_PORTS, LoopbackCluster, type LoopbackInstance } from "../../kit/process/cluster";
 import { sleep, waitFor } from "../../kit/waits";
 import { FailoverTrialClients } from "../trials/clients";
 import { verifyTrialData } from "../trials/trial";
 import { assertProgramOfBuild, hashFile, type Build } from "./builds";
 import type { TrialMeasurements } from "./record";
 import { countInterventions } from "./supervisorLog";
+import { APPLICATION_LOGIN } from "../../kit/process/podSetup";
+import { queryExecutedGtidText } from "../../kit/process/checksums";
 
 const WRITERS = 4;
 const PAUSE_MS = 20;
@@ -32,8 +29,7 @@ export class ContendedCluster {
     private readonly build: Build,
     private readonly cluster: LoopbackCluster,
   ) {
-    const { username: user, password, database } = TEST_MYSQL_ACCOUNTS.app;
-    const target = { host: "", user, password, database, ca: cluster.authority.certificate };
+    const target = { host: "", ...APPLICATION_LOGIN, ca: cluster.authority.certificate };
     this.clients = new FailoverTrialClients(target, LOOPBACK_PORTS.mysql, {
       hosts: cluster.instances.map(({ host }) => host),
       startClient: () =>
@@ -115,12 +111,12 @@ export class ContendedCluster {
 }
 
 async function readWrittenRows(instance: LoopbackInstance, run: string): Promise<InstanceDataSnapshot> {
-  const [gtids] = await instance.sql("SELECT @@GLOBAL.gtid_executed AS executed");
-  const table = `${TEST_MYSQL_ACCOUNTS.app.database}.${WRITE_LOAD_TABLE}`;
+  const executedGtids = await queryExecutedGtidText(instance);
+  const table = `${APPLICATION_LOGIN.database}.${WRITE_LOAD_TABLE}`;
   const rows = await instance.sql(`SELECT writer, seq FROM ${table} WHERE run = '${run}'`);
   return {
     instance: instance.name,
-    executedGtids: String(gtids?.["executed"]).replaceAll("\n", ""),
+    executedGtids,
     checksums: {},
     rows: new Set(rows.map(({ writer, seq }) => formatWriterRowKey(run, Number(writer), Number(seq)))),
   };

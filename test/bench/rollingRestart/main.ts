@@ -14,7 +14,6 @@ import { AGENT_OVERRIDE_ENV } from "../../../agent/runtime/env";
 import { MYSQL_PORT } from "../../../api/wire/agent";
 import { PROXY_PORTS } from "../../../api/wire/proxy";
 import { bundleEntryPoint } from "../../../scripts/images/bundle";
-import { POD_NODEJS_BINARY } from "../../../scripts/images/node";
 import { CHECKOUT_ROOT } from "../../../scripts/lib/directories";
 import { FaultTestCluster } from "../../faults/members/cluster";
 import { getIsolatedRunDirectory, runInNamespaces } from "../../kit/faults/isolate";
@@ -87,8 +86,6 @@ async function startCluster(directory: string): Promise<FaultTestCluster> {
   await createNetworkBridge();
   const settings = {
     directory,
-    bundleDirectory: directory,
-    nodeBinary: POD_NODEJS_BINARY,
     shimLibrary: await buildPreloadShim(directory),
     dataMegabytes: 1_000,
     volumeBacking: "memory",
@@ -100,12 +97,7 @@ async function startCluster(directory: string): Promise<FaultTestCluster> {
   await cluster.start();
   cluster.members.forEach(raiseMysqldPriority);
   routeServices(cluster.publishDirectory).catch(fail);
-  await waitUntil("the application's database", async () => {
-    await cluster.onPrimary((primary) =>
-      primary.sql("CREATE TABLE IF NOT EXISTS app.requests (id INT AUTO_INCREMENT PRIMARY KEY)"),
-    );
-    return true;
-  });
+  await cluster.createTables(["CREATE TABLE IF NOT EXISTS app.requests (id INT AUTO_INCREMENT PRIMARY KEY)"]);
   return cluster;
 }
 

@@ -9,7 +9,6 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node
 import { join } from "node:path";
 import { AGENT_OVERRIDE_ENV } from "../../../agent/runtime/env";
 import { bundleEntryPoint } from "../../../scripts/images/bundle";
-import { POD_NODEJS_BINARY } from "../../../scripts/images/node";
 import { buildGoTestTool } from "../../../sandbox/binaries";
 import { TEST_OUTPUT_DIRECTORY } from "../../kit/command/result";
 import { readChoiceFromEnv, readPositiveNumberFromEnv } from "../../kit/command/environment";
@@ -96,8 +95,6 @@ async function runLaneInNamespaces(directory: string, settings: BackupFaultLaneS
   const electionTimeoutMs = readPositiveNumberFromEnv("ELECTION_MS", 4_000);
   const shared: BackupTestbedSettings = {
     directory,
-    bundleDirectory: directory,
-    nodeBinary: POD_NODEJS_BINARY,
     shimLibrary: await buildPreloadShim(directory),
     dataMegabytes: 1_000,
     volumeBacking: "memory",

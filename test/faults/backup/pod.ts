@@ -6,7 +6,12 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { startBackupJobProcess, type BackupJobProcess } from "../../kit/backup/backupJob";
 import { DISABLE_CLOUD_METADATA_ENV } from "../../kit/stores/servers";
-import { createVethLink, deleteVethLink, type VethLink } from "../../kit/faults/network";
+import {
+  createVethLink,
+  deleteVethLink,
+  type VethLink,
+  buildPodNamespaceArgs,
+} from "../../kit/faults/network";
 import {
   listChildPids,
   listDescendantPids,
@@ -50,10 +55,8 @@ export class BackupJobPod {
 
   start(command: string, config: object): BackupJobProcess {
     const { directory, bundlePath } = this.options;
-    const namespaces = ["unshare", "--pid", "--fork", "--kill-child=SIGKILL", "--mount", "--mount-proc"];
-    const commandPrefix = ["nsenter", `--net=/run/netns/${this.veth.netns}`, ...namespaces];
     const job = startBackupJobProcess(directory, command, config, {
-      commandPrefix,
+      commandPrefix: ["nsenter", ...buildPodNamespaceArgs(this.veth)],
       bundle: bundlePath,
       env: { ...DISABLE_CLOUD_METADATA_ENV, ...this.shim.env },
     });

@@ -95,7 +95,7 @@ export class BackupTestbed {
     number: number,
     kind: TestStoreKind,
   ): Promise<BackupTestbed> {
-    const cluster = await FaultTestCluster.create(shared, number, { members: 3, witness: false });
+    const cluster = await FaultTestCluster.create(shared, number);
     const { directory } = cluster;
     for (const { dataDirectory } of cluster.members)
       await copyDataDirectoryTemplate(
@@ -104,11 +104,7 @@ export class BackupTestbed {
         prepareMysqlPackage(),
       );
     await cluster.start();
-    await cluster.onPrimary(async (primary) => {
-      const hasDatabase = async () => (await primary.sql("SHOW DATABASES LIKE 'app'")).length > 0;
-      await waitUntil("the application's database", hasDatabase);
-      for (const statement of WRITER_SCHEMA_SQL) await primary.sql(statement);
-    }, HEALTHY_TIMEOUT_MS);
+    await cluster.createTables(WRITER_SCHEMA_SQL, HEALTHY_TIMEOUT_MS);
     const store = await openTestStore(kind, directory);
     writeFileSync(join(directory, "key"), KEY);
     const service = await LoopbackService.open(async () => {

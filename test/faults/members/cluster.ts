@@ -1,5 +1,5 @@
 /** A cluster of emulated pods without Kubernetes. The harness sends the intent in place of the controller. */
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { MYSQL_ADMIN_PORT } from "../../../api/wire/agent";
 import type { ClusterIntent } from "../../../api/wire/intent";
@@ -7,32 +7,31 @@ import type { MemberStatus } from "../../../api/wire/memberStatus";
 import type { PublishedEndpoint } from "../../../api/wire/publish";
 import { selectDynamicOptions } from "../../../api/plan/effectiveOptions";
 import { POD_ENV } from "../../../api/wire/paths";
-import { AGENT_OVERRIDE_ENV } from "../../../agent/runtime/env";
-import { silentLog } from "../../../agent/runtime/log";
-import { watchCertificates, type CertificateSource } from "../../../agent/peers";
-import { createPeerClient } from "../../../agent/peers/client";
+import type { CertificateSource } from "../../../agent/peers";
 import { readEndpointSliceFile } from "../../../agent/routing/publish";
-import { getAgentCertificateName } from "../../../capabilities/tls/names";
-import { TEST_MYSQL_ACCOUNTS } from "../../kit/process/cluster";
 import { prepareMysqlPackage, type MysqlPackage } from "../../kit/process/mysqlPackage";
-import { createTestCa, writeCertificates } from "../../kit/certificates";
 import { waitUntil } from "../../kit/faults/command";
 import { FaultTestMember, MEMBER_POD_PORTS, type DataVolumeBacking } from "./member";
 import { getMemberLink, createVethLink, deleteVethLink } from "../../kit/faults/network";
 import { usesGroupReplication, TOPOLOGY_INTENTS, type TopologyName } from "./topologies";
+import {
+  buildPodEnvironment,
+  createControllerClient,
+  FIRST_INTENT_DEFAULTS,
+  TEST_CLUSTER_NAME,
+  writeClusterSecrets,
+  writeUserMyCnf,
+} from "../../kit/process/podSetup";
+import { POD_NODEJS_BINARY } from "../../../scripts/images/node";
 
 /** Settings shared by every cluster of a run. */
 export interface FaultHarnessSettings {
-  /** The run's working directory. */
+  /**
+   * The run's working directory, which contains agent.js and supervisor.js. They are built once, so the
+   * checkout may change during a run.
+   */
   readonly directory: string;
   readonly shimLibrary: string;
-  /** Path of the image's Node.js binary. */
-  readonly nodeBinary: string;
-  /**
-   * The directory of agent.js and supervisor.js. They are built once, so the checkout may change during a
-   * run.
-   */
-  readonly bundleDirectory: string;
   readonly dataMegabytes: number;
   readonly volumeBacking: DataVolumeBacking;
   /** The product's default is 1,000. A busy machine needs more. */
@@ -67,10 +66,12 @@ const USER_CONFIG = {
 };
 
 export class FaultTestCluster {
-  readonly name = "shop";
+  readonly name = TEST_CLUSTER_NAME;
   readonly members: FaultTestMember[] = [];
   /** A message for each unexpected exit of a pod's PID 1. */
   readonly unexpectedExits: string[] = [];
+  /** Every member's address, by its name. */
+  readonly hosts: Readonly<Record<string, string>>;
   intent!: ClusterIntent;
   private nextEndpoint = 0;
   private certificates!: CertificateSource;
@@ -81,34 +82,34 @@ export class FaultTestCluster {
     readonly number: number,
     readonly shape: FaultClusterShape,
     readonly directory: string,
-  ) {}
+  ) {
+    const ordinals = [...Array(shape.members + Number(shape.witness)).keys()];
+    this.hosts = Object.fromEntries(
+      ordinals.map((at) => [`${this.name}-${at}`, getMemberLink(number, at).ip]),
+    );
+  }
 
   /** Creates the members without starting them. */
   static async create(
     shared: FaultHarnessSettings,
-    number: number,
-    shape: FaultClusterShape,
+    number = 0,
+    shape: FaultClusterShape = { members: 3, witness: false },
   ): Promise<FaultTestCluster> {
     const directory = join(shared.directory, `c${number}`);
     mkdirSync(directory);
     const cluster = new FaultTestCluster(shared, number, shape, directory);
-    const count = shape.members + (shape.witness ? 1 : 0);
-    const cables = Array.from({ length: count }, (_, ordinal) => getMemberLink(number, ordinal));
-    await cluster.writeSecrets(cables.map(({ ip }) => ip));
-    for (const ordinal of cables.keys()) cluster.members.push(await cluster.createMember(ordinal, count));
+    const hosts = Object.values(cluster.hosts);
+    cluster.certificates = (await writeClusterSecrets(directory, hosts)).certificates;
+    const adminPort = cluster.isGroup && { admin_port: MYSQL_ADMIN_PORT };
+    await writeUserMyCnf(directory, { ...USER_CONFIG, ...adminPort, ...cluster.mysqlPackage.config });
+    for (const ordinal of hosts.keys()) cluster.members.push(await cluster.createMember(ordinal));
     cluster.intent = {
-      epoch: 1_000,
+      ...FIRST_INTENT_DEFAULTS,
       generation: 0,
       clusterId: `0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d${(0x1000 + number).toString(16)}`,
       members: cluster.members.map(({ name, witness }) => ({ name, role: witness ? "witness" : "voter" })),
-      formerClusterIds: [],
-      initialised: false,
       timing: { heartbeatMs: shared.heartbeatMs ?? 150, electionTimeoutMs: shared.electionTimeoutMs },
-      autoFailover: true,
       ...TOPOLOGY_INTENTS[shared.topology ?? "raft"],
-      maxLagMs: 10_000,
-      usePrimary: "fallback",
-      onlineConfig: {},
     };
     return cluster;
   }
@@ -121,25 +122,35 @@ export class FaultTestCluster {
     await this.putIntent({ initialised: true });
   }
 
-  private async createMember(ordinal: number, count: number): Promise<FaultTestMember> {
-    const { settings, directory, shape, number } = this;
+  /** Runs the statements on the primary once the application's database exists. */
+  async createTables(statements: readonly string[], limitMs?: number): Promise<void> {
+    await this.onPrimary(async (primary) => {
+      // The application's account and database are created after the first primary becomes writable.
+      const hasDatabase = async () => (await primary.sql("SHOW DATABASES LIKE 'app'")).length > 0;
+      await waitUntil("the application's database", hasDatabase);
+      for (const statement of statements) await primary.sql(statement);
+    }, limitMs);
+  }
+
+  private async createMember(ordinal: number): Promise<FaultTestMember> {
+    const { settings } = this;
     const name = `${this.name}-${ordinal}`;
-    const own = join(directory, name);
-    mkdirSync(own);
-    const veth = getMemberLink(number, ordinal);
+    const veth = getMemberLink(this.number, ordinal);
     await createVethLink(veth);
-    const witness = shape.witness && ordinal === count - 1;
-    const env = this.environment(ordinal, own, count);
+    const witness = ordinal === this.shape.members;
+    const role = witness ? "witness" : "voter";
     return FaultTestMember.create({
+      ...settings,
       name,
       witness,
       veth,
-      directory: own,
-      shimLibrary: settings.shimLibrary,
-      dataMegabytes: settings.dataMegabytes,
-      volumeBacking: settings.volumeBacking,
-      command: [settings.nodeBinary, join(settings.bundleDirectory, "supervisor.js")],
-      env: witness ? { ...env, PORPOISE_ROLE: "witness" } : env,
+      directory: join(this.directory, name),
+      command: [POD_NODEJS_BINARY, join(settings.directory, "supervisor.js")],
+      env: {
+        ...settings.env,
+        ...(this.isGroup && { [POD_ENV.topology]: "group" }),
+        ...buildPodEnvironment(this, { ordinal, role, mysqldCommand: this.mysqlPackage.command }),
+      },
       onUnexpectedExit: (reason) => {
         this.unexpectedExits.push(`PID 1 of ${name} exited unexpectedly: ${reason}`);
         this.members[ordinal]?.start();
@@ -170,43 +181,23 @@ export class FaultTestCluster {
   }
 
   /** Returns false if the agent does not accept the intent. */
-  private async sendIntent({ host }: FaultTestMember): Promise<boolean> {
-    const subjectAltNames = [getAgentCertificateName(this.name)];
-    const client = createPeerClient({
-      port: MEMBER_POD_PORTS.agent,
-      certificates: this.certificates,
-      subjectAltNames,
-    });
+  private async sendIntent(member: FaultTestMember): Promise<boolean> {
     // Every intent includes the dynamic options from my.cnf.
     const onlineConfig = { ...selectDynamicOptions(USER_CONFIG), ...this.intent.onlineConfig };
-    const body = JSON.stringify({ ...this.intent, onlineConfig });
-    try {
-      const request = { method: "PUT", path: "/v1/intent", body, timeoutMs: 2_000 } as const;
-      return (await client.request(host, request)).status === 200;
-    } catch {
-      return false;
-    } finally {
-      client.close();
-    }
+    return (await this.requestAgent(member, "PUT", "/v1/intent", { ...this.intent, onlineConfig })) === 200;
   }
 
-  /** Requests a switchover. Returns the HTTP status code, or 0 if there is no response. */
-  async requestSwitchover(from: FaultTestMember, to?: string, { spare = false } = {}): Promise<number> {
-    const subjectAltNames = [getAgentCertificateName(this.name)];
-    const client = createPeerClient({
-      port: MEMBER_POD_PORTS.agent,
-      certificates: this.certificates,
-      subjectAltNames,
-    });
-    const body = JSON.stringify({ to, reason: "requested by a test", spare });
-    try {
-      const request = { method: "POST", path: "/v1/transfer", body, timeoutMs: 2_000 } as const;
-      return (await client.request(from.host, request)).status;
-    } catch {
-      return 0;
-    } finally {
-      client.close();
-    }
+  /** Returns the HTTP status code, or 0 if there is no response. */
+  requestSwitchover(from: FaultTestMember, to?: string, { spare = false } = {}): Promise<number> {
+    return this.requestAgent(from, "POST", "/v1/transfer", { to, reason: "requested by a test", spare });
+  }
+
+  private async requestAgent({ host }: FaultTestMember, method: "PUT" | "POST", path: string, body: object) {
+    const client = createControllerClient(MEMBER_POD_PORTS.agent, this.certificates);
+    const request = { method, path, body: JSON.stringify(body), timeoutMs: 2_000 };
+    const response = await client.request(host, request).catch(() => undefined);
+    client.close();
+    return response?.status ?? 0;
   }
 
   /** Returns each member's status in order, or undefined for a member that does not respond in time. */
@@ -323,51 +314,6 @@ export class FaultTestCluster {
     for (const { veth } of this.members) await deleteVethLink(veth);
     this.certificates.close();
     rmSync(this.directory, { recursive: true, force: true });
-  }
-
-  private async writeSecrets(hosts: readonly string[]): Promise<void> {
-    const at = (...parts: string[]): string => join(this.directory, ...parts);
-    const authority = await createTestCa("shop CA");
-    await writeCertificates(at("tls"), await authority.issue(["shop"], hosts), authority.certificate);
-    const agents = await authority.issue([getAgentCertificateName(this.name)], hosts);
-    await writeCertificates(at("agent-tls"), agents, authority.certificate);
-    this.certificates = await watchCertificates(at("agent-tls"), silentLog);
-    for (const [account, keys] of Object.entries(TEST_MYSQL_ACCOUNTS)) {
-      mkdirSync(at("secrets", account), { recursive: true });
-      for (const [key, value] of Object.entries(keys)) writeFileSync(at("secrets", account, key), value);
-    }
-    const adminPort = this.isGroup && { admin_port: MYSQL_ADMIN_PORT };
-    const lines = Object.entries({ ...USER_CONFIG, ...adminPort, ...this.mysqlPackage.config });
-    mkdirSync(at("config"));
-    writeFileSync(
-      at("config", "my.cnf"),
-      ["[mysqld]", ...lines.map((each) => each.join("=")), ""].join("\n"),
-    );
-  }
-
-  private environment(ordinal: number, own: string, count: number): Record<string, string> {
-    const at = (...parts: string[]): string => join(this.directory, ...parts);
-    const ordinals = Array.from({ length: count }, (_, each) => each);
-    const hosts = ordinals.map((each) => [`${this.name}-${each}`, getMemberLink(this.number, each).ip]);
-    return {
-      ...this.settings.env,
-      ...(this.isGroup && { [POD_ENV.topology]: "group" }),
-      [POD_ENV.cluster]: this.name,
-      [POD_ENV.namespace]: "test",
-      [POD_ENV.instance]: `${this.name}-${ordinal}`,
-      [POD_ENV.podIp]: getMemberLink(this.number, ordinal).ip,
-      [POD_ENV.serverId]: String(101 + ordinal),
-      [AGENT_OVERRIDE_ENV.data]: join(own, "data"),
-      [AGENT_OVERRIDE_ENV.run]: join(own, "run"),
-      [AGENT_OVERRIDE_ENV.supervisorSocket]: join(own, "run/supervisor.sock"),
-      [AGENT_OVERRIDE_ENV.config]: at("config"),
-      [AGENT_OVERRIDE_ENV.tls]: at("tls"),
-      [AGENT_OVERRIDE_ENV.agentTls]: at("agent-tls"),
-      [AGENT_OVERRIDE_ENV.secrets]: at("secrets"),
-      [AGENT_OVERRIDE_ENV.hosts]: JSON.stringify(Object.fromEntries(hosts)),
-      [AGENT_OVERRIDE_ENV.publishDir]: this.publishDirectory,
-      [AGENT_OVERRIDE_ENV.mysqld]: JSON.stringify([this.mysqlPackage.command]),
-    };
   }
 }
 

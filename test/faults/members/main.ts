@@ -10,7 +10,6 @@ import { POD_ENV } from "../../../api/wire/paths";
 import { reportCommandFailure } from "../../kit/command/terminal";
 import { bundleEntryPoint } from "../../../scripts/images/bundle";
 import { compileHolderLibrary } from "../../../scripts/images/holder";
-import { POD_NODEJS_BINARY } from "../../../scripts/images/node";
 import { runInNamespaces, getIsolatedRunDirectory } from "../../kit/faults/isolate";
 import { createNetworkBridge } from "../../kit/faults/network";
 import { buildCiFaultCampaign, readFaultCampaign } from "./campaign";
@@ -53,8 +52,6 @@ async function main(): Promise<void> {
   const shared: FaultHarnessSettings = {
     directory,
     shimLibrary: await buildPreloadShim(directory),
-    nodeBinary: POD_NODEJS_BINARY,
-    bundleDirectory: directory,
     dataMegabytes: readPositiveNumberFromEnv("DATA_MB", 1_000),
     volumeBacking: readChoiceFromEnv<DataVolumeBacking>("DISK", "memory", {
       memory: true,

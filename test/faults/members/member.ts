@@ -15,15 +15,14 @@ import {
 import { rm } from "node:fs/promises";
 import * as http from "node:http";
 import { join } from "node:path";
-import { createConnection, type Connection } from "mysql2/promise";
+import type { Connection } from "mysql2/promise";
 import { AGENT_PORT, AGENT_HEALTH_PORT, MYSQL_PORT } from "../../../api/wire/agent";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import type { MysqlPodProcess } from "../../../sandbox/faults";
 import { freezeInCgroup } from "../../kit/faults/cgroupFreezer";
-import { TEST_MYSQL_ACCOUNTS } from "../../kit/process/cluster";
 import { Ext4Volume } from "../../kit/faults/ext4Volume";
 import { runHostCommand, waitUntil } from "../../kit/faults/command";
-import type { VethLink } from "../../kit/faults/network";
+import { type VethLink, buildPodNamespaceArgs } from "../../kit/faults/network";
 import {
   listChildPids,
   listDescendantPids,
@@ -31,6 +30,8 @@ import {
   readProcessArguments,
 } from "../../kit/faults/processes";
 import { PreloadShimControl } from "./shim";
+import { APPLICATION_LOGIN, getAgentLogin } from "../../kit/process/podSetup";
+import { openConnection } from "../../kit/process/query";
 
 export type SqlResultRow = Record<string, unknown>;
 
@@ -45,7 +46,6 @@ export interface FaultTestMemberOptions {
   readonly directory: string;
   readonly shimLibrary: string;
   readonly dataMegabytes: number;
-  /** Whether the data volume is backed by memory or by a file on the host's disk. */
   readonly volumeBacking: DataVolumeBacking;
   /** The image's Node.js binary and the supervisor bundle. */
   readonly command: readonly string[];
@@ -117,16 +117,11 @@ export class FaultTestMember {
   start(): void {
     const { options } = this;
     const out = openSync(this.logFile, "a");
-    const net = [`--net=/run/netns/${this.veth.netns}`];
-    const namespaces = ["unshare", "--pid", "--fork", "--kill-child=SIGKILL", "--mount", "--mount-proc"];
-    const child = spawn(
-      "nsenter",
-      [...net, ...namespaces, ...this.buildBootIdWrapper(), ...options.command],
-      {
-        env: { PATH: process.env["PATH"], ...options.env, ...this.shim.env },
-        stdio: ["ignore", out, out],
-      },
-    );
+    const args = [...buildPodNamespaceArgs(this.veth), ...this.buildBootIdWrapper(), ...options.command];
+    const child = spawn("nsenter", args, {
+      env: { PATH: process.env["PATH"], ...options.env, ...this.shim.env },
+      stdio: ["ignore", out, out],
+    });
     closeSync(out);
     this.wrapperProcess = child;
     this.isExitExpected = false;
@@ -226,22 +221,14 @@ export class FaultTestMember {
     }
   }
 
-  async connectAsAgent(): Promise<Connection> {
-    const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
-    const socketPath = join(this.runDirectory, "mysqld.sock");
-    const connection = await createConnection({ socketPath, user, password, connectTimeout: 10_000 });
-    connection.on("error", () => undefined);
-    return connection;
+  connectAsAgent(): Promise<Connection> {
+    return openConnection({ ...getAgentLogin(this.options.directory), connectTimeout: 10_000 });
   }
 
   /** Connects as the application over TCP, with TLS by default. */
-  async connect(connectTimeout = 500, tls = true): Promise<Connection> {
-    const { username: user, password, database } = TEST_MYSQL_ACCOUNTS.app;
-    const where = { host: this.host, port: MYSQL_PORT, connectTimeout };
-    const ssl = tls ? { ssl: { rejectUnauthorized: false } } : {};
-    const connection = await createConnection({ ...where, ...ssl, user, password, database });
-    connection.on("error", () => undefined);
-    return connection;
+  connect(connectTimeout = 500, tls = true): Promise<Connection> {
+    const ssl = tls ? { rejectUnauthorized: false } : undefined;
+    return openConnection({ ...APPLICATION_LOGIN, host: this.host, port: MYSQL_PORT, connectTimeout, ssl });
   }
 
   /**

@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { describeCurrentCommit, TEST_OUTPUT_DIRECTORY } from "../../kit/command/result";
 import { KEYS_PER_INCIDENT, CLIENT_SCHEMA_SQL } from "./clients";
 import { FaultTestCluster, type FaultHarnessSettings } from "./cluster";
-import { waitUntil } from "../../kit/faults/command";
 import { UnfinishedIncidentError, runFaultIncident, type FaultIncidentResult } from "./incident";
 import { saveIncidentDiagnostics } from "./diagnostics";
 import { POWER_FAULTS } from "./faults";
@@ -102,7 +101,7 @@ async function runClusterIncidents(
   { incidents: plans, shape }: ClusterFaultRun,
   { earlierIncidents, failureDirectory, recordsFile, makeVariables, ...sizes }: ClusterRunOptions,
 ): Promise<{ passed: boolean; incidents: FaultIncidentResult[] }> {
-  await createTables(cluster);
+  await cluster.createTables([...CLIENT_SCHEMA_SQL, ...LOAD_SCHEMA_SQL]);
   const recoveryTimeoutMs = RECOVERY_TIMEOUT_MS + RECOVERY_MS_PER_MEGABYTE * sizes.largeTransactionMb;
   const describeOrigin = (n: number) => ({
     run: makeVariables,
@@ -151,16 +150,6 @@ async function runClusterIncidents(
     }
   }
   return { passed: true, incidents };
-}
-
-async function createTables(cluster: FaultTestCluster): Promise<void> {
-  await cluster.onPrimary(async (primary) => {
-    // The application's account and database are created after the first primary becomes writable.
-    const hasAccount = async (): Promise<boolean> =>
-      (await primary.sql("SHOW DATABASES LIKE 'app'")).length > 0;
-    await waitUntil("the application's database", hasAccount);
-    for (const statement of [...CLIENT_SCHEMA_SQL, ...LOAD_SCHEMA_SQL]) await primary.sql(statement);
-  });
 }
 
 /** Removes the rows, logs and discarded transactions of old incidents. */

@@ -8,7 +8,6 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { AGENT_OVERRIDE_ENV } from "../../../agent/runtime/env";
 import { bundleEntryPoint } from "../../../scripts/images/bundle";
-import { POD_NODEJS_BINARY } from "../../../scripts/images/node";
 import { readChoiceFromEnv, readPositiveNumberFromEnv } from "../../kit/command/environment";
 import { reportCommandFailure } from "../../kit/command/terminal";
 import { installMysqlPackage } from "../../kit/process/mysqlPackage";
@@ -85,8 +84,6 @@ async function main(): Promise<void> {
     await bundleEntryPoint(ROOT, source, join(directory, `${name}.js`));
   const shared: FaultHarnessSettings = {
     directory,
-    bundleDirectory: directory,
-    nodeBinary: POD_NODEJS_BINARY,
     shimLibrary: await buildPreloadShim(directory),
     dataMegabytes: 1_000,
     volumeBacking: "memory",

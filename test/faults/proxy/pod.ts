@@ -34,8 +34,7 @@ export class RestartableProxyPod {
     type: ProxyType,
     sidecarBundle: string,
   ): Promise<RestartableProxyPod> {
-    const hosts = Object.fromEntries(cluster.members.map(({ name, host }) => [name, host]));
-    const members = { hosts, intent: cluster.intent, directory: cluster.directory };
+    const members = { hosts: cluster.hosts, intent: cluster.intent, directory: cluster.directory };
     const host = `127.0.1.${1 + Object.keys(CONTAINERS_BY_PROXY_TYPE).indexOf(type)}`;
     const options = { host, proxy: { type }, ports: MEMBER_POD_PORTS, sidecarBundle };
     if (type === "proxysql") {

@@ -41,11 +41,11 @@ const CONNECTIONS_PER_PORT = 5;
 const PAUSE_MS = 600;
 
 async function openTestbed(shared: FaultHarnessSettings, run: ProxyFaultRunOptions): Promise<ProxyTestbed> {
-  const cluster = await FaultTestCluster.create(shared, 0, { members: 3, witness: false });
+  const cluster = await FaultTestCluster.create(shared);
   await cluster.start();
   const [started, sidecarBundle] = [
     new TestProcessGroup(shared.directory),
-    join(shared.bundleDirectory, "guide.js"),
+    join(shared.directory, "guide.js"),
   ];
   const ca = readFileSync(join(cluster.directory, "tls/ca.crt"), "utf8");
   const proxies: ProxyUnderTest[] = [];

@@ -9,9 +9,7 @@ import { readPositiveNumberFromEnv } from "../../kit/command/environment";
 import { TEST_OUTPUT_DIRECTORY } from "../../kit/command/result";
 import { reportCommandFailure, formatTextTable } from "../../kit/command/terminal";
 import { bundleEntryPoint } from "../../../scripts/images/bundle";
-import { POD_NODEJS_BINARY } from "../../../scripts/images/node";
 import { FaultTestCluster } from "../members/cluster";
-import { waitUntil } from "../../kit/faults/command";
 import { installMysqlPackage } from "../../kit/process/mysqlPackage";
 import { sleep } from "../../kit/waits";
 import { saveIncidentDiagnostics } from "../members/diagnostics";
@@ -46,8 +44,6 @@ async function main(): Promise<void> {
   const shared = {
     directory,
     shimLibrary,
-    nodeBinary: POD_NODEJS_BINARY,
-    bundleDirectory: directory,
     electionTimeoutMs: 1_000,
   };
   const disk = { dataMegabytes: 3_000 + 12 * megabytes, volumeBacking: "loop" } as const;
@@ -74,11 +70,7 @@ async function runScenarios(
   await cluster.start();
   const online = { innodb_buffer_pool_size: "402653184", innodb_redo_log_capacity: "536870912" };
   await cluster.putIntent({ onlineConfig: online });
-  await cluster.onPrimary(async (primary) => {
-    const hasAccount = async () => (await primary.sql("SHOW DATABASES LIKE 'app'")).length > 0;
-    await waitUntil("the application's database", hasAccount, { limitMs: 20_000 });
-    await primary.sql("CREATE TABLE app.trickle (id INT AUTO_INCREMENT PRIMARY KEY)");
-  });
+  await cluster.createTables(["CREATE TABLE app.trickle (id INT AUTO_INCREMENT PRIMARY KEY)"]);
   const results: ScenarioResult[] = [];
   for (const name of names) {
     const directory = join(TEST_OUTPUT_DIRECTORY, "statements", name);

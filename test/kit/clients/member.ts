@@ -1,7 +1,8 @@
 /** Reads a member's agent status and MySQL data directly, at its pod's address. */
-import { createConnection, type Connection, type RowDataPacket } from "mysql2/promise";
+import type { Connection, RowDataPacket } from "mysql2/promise";
 import { AGENT_HEALTH_PORT, MYSQL_PORT } from "../../../api/wire/agent";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
+import { openConnection } from "../process/query";
 
 /** What an application needs to connect to a cluster over TLS. */
 export interface ApplicationCredentials {
@@ -19,16 +20,13 @@ export const WRITE_LOAD_TABLE = "porpoise_writes";
  * Connects to the mysqld or Service at `host`, and throws after `connectTimeout` ms. If the connection is
  * lost later, the next statement fails.
  */
-export async function connectWithCredentials(
+export function connectWithCredentials(
   access: ApplicationCredentials,
   host: string,
   connectTimeout: number,
 ): Promise<Connection> {
   const { ca, ...account } = access;
-  const where = { host, port: MYSQL_PORT, ssl: { ca }, connectTimeout };
-  const connection = await createConnection({ ...account, ...where });
-  connection.on("error", () => undefined);
-  return connection;
+  return openConnection({ ...account, host, port: MYSQL_PORT, ssl: { ca }, connectTimeout });
 }
 
 /** Returns undefined if the request fails or times out. */

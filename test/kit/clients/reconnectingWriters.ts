@@ -3,11 +3,11 @@
  */
 import { connect as connectTcp, type Socket } from "node:net";
 import type { Connection } from "mysql2/promise";
-import { TEST_MYSQL_ACCOUNTS } from "../process/cluster";
 import { waitUntil } from "../waits";
 import { openConnection } from "../process/query";
 import { measureLongestGapMs } from "./outage";
 import { countWriteErrors, WriteLoop } from "./writeLoop";
+import { APPLICATION_LOGIN } from "../process/podSetup";
 
 export interface ClientEndpoint {
   readonly host: string;
@@ -31,7 +31,6 @@ const WRITERS = 4;
 /** Pausing between commits lets replicas keep up on a busy machine. */
 const THINK_MS = 50;
 const RECONNECT_DELAY_MS = 5;
-const { username: user, password, database } = TEST_MYSQL_ACCOUNTS.app;
 const MISROUTED_ERRORS = /READ_ONLY|OPTION_PREVENTS|OFFLINE_MODE/;
 
 export class ReconnectingWriters {
@@ -41,7 +40,7 @@ export class ReconnectingWriters {
     this.loop = new WriteLoop({
       writers: WRITERS,
       connect: async () =>
-        openConnection({ ...(await resolveEndpoint()), user, password, database, connectTimeout: 15_000 }),
+        openConnection({ ...(await resolveEndpoint()), ...APPLICATION_LOGIN, connectTimeout: 15_000 }),
       write: (connection) => connection.query("INSERT INTO knocks VALUES ()").then(() => ({})),
       getPauseMs(attempt) {
         if (attempt.outcome === "acknowledged") return THINK_MS;

@@ -1,7 +1,7 @@
 /** Writes directly to a replica, bypassing replication and super_read_only. */
-import { join } from "node:path";
 import { createConnection } from "mysql2/promise";
-import { TEST_MYSQL_ACCOUNTS, type LoopbackInstance } from "../process/cluster";
+import type { LoopbackInstance } from "../process/cluster";
+import { getAgentLogin } from "../process/podSetup";
 
 /** With `isLogged`, the statement becomes an errant transaction. */
 export async function writeDirectlyToReplica(
@@ -9,9 +9,7 @@ export async function writeDirectlyToReplica(
   statement: string,
   { isLogged = false } = {},
 ): Promise<void> {
-  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
-  const socketPath = join(instance?.directory ?? "", "run/mysqld.sock");
-  const connection = await createConnection({ socketPath, user, password });
+  const connection = await createConnection(getAgentLogin(instance?.directory ?? ""));
   const all = [
     `SET sql_log_bin=${Number(isLogged)}`,
     "SET GLOBAL super_read_only=OFF",

@@ -1,8 +1,6 @@
 /** Replicas that keep applying one transaction until the test lets them finish. */
-import { join } from "node:path";
-import { createConnection } from "mysql2/promise";
 import { expect, onTestFinished } from "vitest";
-import { TEST_MYSQL_ACCOUNTS, type LoopbackCluster, type LoopbackInstance } from "../process/cluster";
+import type { LoopbackCluster, LoopbackInstance } from "../process/cluster";
 import { waitUntil } from "../waits";
 import { waitForRoles, type ClusterRoles } from "./stalls";
 import {
@@ -11,6 +9,7 @@ import {
   runFaultUnderWrites,
   type UniqueIdWriter,
 } from "../clients/loopbackWriters";
+import { queryExecutedGtidText } from "../process/checksums";
 
 const ROWS = 40_000;
 /**
@@ -94,8 +93,8 @@ export async function waitForHandOver(
 }
 
 async function haveReceivedAll({ primary, replicas }: ClusterRoles): Promise<boolean> {
-  const [own] = await primary.sql("SELECT @@global.gtid_executed executed");
-  const query = `SELECT GTID_SUBSET('${String(own?.["executed"])}', CONCAT(@@global.gtid_executed, ',', received_transaction_set)) complete
+  const executed = await queryExecutedGtidText(primary);
+  const query = `SELECT GTID_SUBSET('${executed}', CONCAT(@@global.gtid_executed, ',', received_transaction_set)) complete
     FROM performance_schema.replication_connection_status WHERE channel_name = ''`;
   const results = await Promise.all(replicas.map((replica) => replica.sql(query)));
   return results.every(([row]) => row?.["complete"] === 1);
@@ -108,14 +107,8 @@ async function expectAllRows(cluster: LoopbackCluster, writers: readonly UniqueI
     expect(await hasAppliedUpdate(instance), instance.name).toBe(true);
 }
 
-async function connectAsAgent({ directory }: LoopbackInstance) {
-  const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
-  const connection = await createConnection({
-    socketPath: join(directory, "run/mysqld.sock"),
-    user,
-    password,
-  });
-  connection.on("error", () => undefined);
+async function connectAsAgent(instance: LoopbackInstance) {
+  const connection = await instance.connectAsAgent();
   onTestFinished(() => connection.destroy());
   return connection;
 }

@@ -36,23 +36,19 @@ export async function createNetworkBridge(): Promise<void> {
 /** Creates the member's network namespace and attaches it to the bridge. */
 export async function createVethLink({ netns, bridgeInterface, ip }: VethLink): Promise<void> {
   await runHostCommand("ip", ["netns", "add", netns]);
-  await runHostCommand("ip", [
-    "link",
-    "add",
-    bridgeInterface,
-    "type",
-    "veth",
-    "peer",
-    "name",
-    "eth0",
-    "netns",
-    netns,
-  ]);
+  const peer = ["peer", "name", "eth0", "netns", netns];
+  await runHostCommand("ip", ["link", "add", bridgeInterface, "type", "veth", ...peer]);
   await runHostCommand("ip", ["link", "set", bridgeInterface, "master", BRIDGE, "up"]);
   await runHostCommand("ip", ["-n", netns, "link", "set", "lo", "up"]);
   await runHostCommand("ip", ["-n", netns, "addr", "add", `${ip}/24`, "dev", "eth0"]);
   await runHostCommand("ip", ["-n", netns, "link", "set", "eth0", "up"]);
 }
+
+/** Returns the `nsenter` arguments that start PID 1 of a pod, with which the pod's other processes exit. */
+export const buildPodNamespaceArgs = ({ netns }: VethLink): string[] => [
+  `--net=/run/netns/${netns}`,
+  ...["unshare", "--pid", "--fork", "--kill-child=SIGKILL", "--mount", "--mount-proc"],
+];
 
 /** Removes the link and its namespace. */
 export async function deleteVethLink({ netns, bridgeInterface }: VethLink): Promise<void> {

@@ -15,17 +15,21 @@ import type { MemberStatus } from "../../../api/wire/memberStatus";
 import type { PublishedEndpoint } from "../../../api/wire/publish";
 import { selectDynamicOptions } from "../../../api/plan/effectiveOptions";
 import { countRequiredAcks } from "../../../api/plan/quorum";
-import { createPeerClient } from "../../../agent/peers/client";
-import { watchCertificates, type CertificateSource } from "../../../agent/peers";
-import { silentLog } from "../../../agent/runtime/log";
+import type { CertificateSource } from "../../../agent/peers";
 import { readEndpointSliceFile } from "../../../agent/routing/publish";
 import { bundlePodPrograms } from "../../../scripts/images/bundle";
-import { getAgentCertificateName } from "../../../capabilities/tls/names";
-import { createTestCa, writeCertificates, type TestCertificateAuthority } from "../certificates";
+import type { TestCertificateAuthority } from "../certificates";
 import { SMALL_MYSQLD_OPTIONS } from "./options";
 import { waitUntil } from "../waits";
-import { TEST_MYSQL_ACCOUNTS, LoopbackInstance, LOOPBACK_PORTS, type PodProgramSource } from "./instance";
+import { LoopbackInstance, LOOPBACK_PORTS, type PodProgramSource } from "./instance";
 import { prepareMysqlPackage, type MysqlPackage } from "./mysqlPackage";
+import {
+  createControllerClient,
+  FIRST_INTENT_DEFAULTS,
+  TEST_CLUSTER_NAME,
+  writeClusterSecrets,
+  writeUserMyCnf,
+} from "./podSetup";
 
 export { TEST_MYSQL_ACCOUNTS, connectAsApplication, LoopbackInstance, LOOPBACK_PORTS } from "./instance";
 
@@ -75,7 +79,7 @@ export interface LoopbackClusterOptions {
 export class LoopbackCluster {
   /** The programs are bundled once per process. */
   private static bundleBuild: Promise<string[]> | undefined;
-  readonly name = "shop";
+  readonly name = TEST_CLUSTER_NAME;
   readonly instances: LoopbackInstance[] = [];
   intent!: ClusterIntent;
   readonly mysqlPackage: MysqlPackage;
@@ -102,7 +106,7 @@ export class LoopbackCluster {
     const directory = await mkdtemp(path.join(tmpdir(), "porpoise-cluster-"));
     const cluster = new LoopbackCluster(directory, options);
     const count = options.members ?? 3;
-    await cluster.writeSecrets(Object.values(cluster.hosts));
+    await cluster.writeMountedFiles();
     for (let at = 0; at < count; at += 1) cluster.allocateInstance("voter");
     if (options.witness) cluster.allocateInstance("witness");
     const [first] = cluster.instances;
@@ -112,19 +116,13 @@ export class LoopbackCluster {
     }
     await Promise.all(cluster.instances.map((instance) => instance.start()));
     cluster.intent = {
-      epoch: 1_000,
+      ...FIRST_INTENT_DEFAULTS,
       generation: 1,
       clusterId: options.clusterId ?? "0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10",
       ...(options.restoredVolume !== undefined && { restored: true }),
       ...(options.site && { site: options.site }),
       members: cluster.instances.map(({ name, role }) => ({ name, role })),
-      formerClusterIds: [],
-      initialised: false,
       timing: options.timing ?? { heartbeatMs: 150, electionTimeoutMs: 1_000 },
-      autoFailover: true,
-      maxLagMs: 10_000,
-      usePrimary: "fallback",
-      onlineConfig: {},
     };
     await cluster.putIntent({}).catch(async (error: unknown) => {
       const tails = await cluster.logTails();
@@ -278,13 +276,8 @@ export class LoopbackCluster {
     return Promise.all(tails);
   }
 
-  /** Creates a client that authenticates with the agents' certificate, as the controller does. */
-  client(): ReturnType<typeof createPeerClient> {
-    return createPeerClient({
-      port: LOOPBACK_PORTS.agent,
-      certificates: this.certificates,
-      subjectAltNames: [getAgentCertificateName(this.name)],
-    });
+  client(): ReturnType<typeof createControllerClient> {
+    return createControllerClient(LOOPBACK_PORTS.agent, this.certificates);
   }
 
   async close(): Promise<void> {
@@ -293,19 +286,10 @@ export class LoopbackCluster {
     if (process.env["KEEP"] === undefined) await rm(this.directory, { recursive: true, force: true });
   }
 
-  private async writeSecrets(hosts: readonly string[]): Promise<void> {
-    const authority = await createTestCa("shop CA");
+  private async writeMountedFiles(): Promise<void> {
+    const { authority, certificates } = await writeClusterSecrets(this.directory, Object.values(this.hosts));
     this.authority = authority;
-    const ca = authority.certificate;
-    await writeCertificates(path.join(this.directory, "tls"), await authority.issue(["shop"], hosts), ca);
-    const agents = await authority.issue([getAgentCertificateName(this.name)], hosts);
-    await writeCertificates(path.join(this.directory, "agent-tls"), agents, ca);
-    this.certificates = await watchCertificates(path.join(this.directory, "agent-tls"), silentLog);
-    for (const [account, keys] of Object.entries(TEST_MYSQL_ACCOUNTS))
-      for (const [key, value] of Object.entries(keys)) {
-        await mkdir(path.join(this.directory, "secrets", account), { recursive: true });
-        await writeFile(path.join(this.directory, "secrets", account, key), value);
-      }
+    this.certificates = certificates;
     const { encryptionKey, config = {} } = this.options;
     if (encryptionKey !== undefined) await this.writeKey({ current: encryptionKey });
     await this.writeConfig(config);
@@ -323,8 +307,6 @@ export class LoopbackCluster {
   async writeConfig(options: Readonly<Record<string, string>>): Promise<void> {
     const config = { ...SMALL_MYSQLD_OPTIONS, ...this.mysqlPackage.config, ...options };
     this.dynamicOptions = selectDynamicOptions(config);
-    const lines = Object.entries(config).map(([name, value]) => `${name}=${value}`);
-    await mkdir(path.join(this.directory, "config"), { recursive: true });
-    await writeFile(path.join(this.directory, "config", "my.cnf"), ["[mysqld]", ...lines, ""].join("\n"));
+    await writeUserMyCnf(this.directory, config);
   }
 }
