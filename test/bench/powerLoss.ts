@@ -5,21 +5,16 @@
 import { execFileSync } from "node:child_process";
 import { rmSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { bundleEntryPoint } from "../../scripts/images/bundle";
 import { FaultTestCluster } from "../faults/members/cluster";
-import { getIsolatedRunDirectory, runInNamespaces } from "../kit/faults/isolate";
 import type { FaultTestMember } from "../faults/members/member";
-import { createNetworkBridge } from "../kit/faults/network";
 import { cutPower } from "../faults/members/powerCuts";
-import { buildPreloadShim } from "../faults/members/shim";
 import { readPositiveNumberFromEnv } from "../kit/command/environment";
 import { summariseMeasurements } from "../kit/command/result";
-import { formatTextTable, reportCommandFailure } from "../kit/command/terminal";
-import { installMysqlPackage } from "../kit/process/mysqlPackage";
+import { formatTextTable } from "../kit/command/terminal";
 import { createSeededRandom } from "../kit/random";
 import { sleep, waitUntil } from "../kit/waits";
+import { prepareFaultHarness, runFaultCommand } from "../faults/members/harness";
 
-const ROOT = join(__dirname, "..", "..");
 const SIZES_GIB = (process.env["GIB"] || "1,10").split(",").map(Number);
 const ROUNDS = readPositiveNumberFromEnv("ROUNDS", 3);
 const COMMITS_BEFORE_CUT = 200;
@@ -35,13 +30,7 @@ interface LoadedCluster {
   readonly samples: { readonly rejoin: number[]; readonly write: number[] };
 }
 
-async function main(): Promise<void> {
-  const directory = getIsolatedRunDirectory();
-  if (directory === undefined) {
-    await installMysqlPackage();
-    process.exitCode = await runInNamespaces([process.execPath, "--import", "tsx", __filename]);
-    return;
-  }
+async function measureAll(directory: string): Promise<boolean> {
   const clusters = await startClusters(directory);
   for (let round = 1; round <= ROUNDS; round++)
     for (const kind of ["rejoin", "write"] as const)
@@ -51,22 +40,15 @@ async function main(): Promise<void> {
         console.log(`round ${round}, ${loaded.dataGib} GiB: time to ${kind} ${ms} ms`);
       }
   report(clusters);
+  return true;
 }
 
 async function startClusters(directory: string): Promise<LoadedCluster[]> {
-  await createNetworkBridge();
-  await bundleEntryPoint(ROOT, "agent/main.ts", join(directory, "agent.js"));
-  await bundleEntryPoint(ROOT, "agent/supervisor/main.ts", join(directory, "supervisor.js"));
-  const shimLibrary = await buildPreloadShim(directory);
-  const shared = {
-    directory,
-    shimLibrary,
-    volumeBacking: "loop",
-  } as const;
+  const shared = { ...(await prepareFaultHarness(directory)), volumeBacking: "loop" } as const;
   const clusters: LoadedCluster[] = [];
   for (const [number, dataGib] of SIZES_GIB.entries()) {
     const settings = { ...shared, dataMegabytes: Math.ceil(1_100 * dataGib) + 700, electionTimeoutMs: 3_000 };
-    const cluster = await FaultTestCluster.create(settings, number, { members: 3, witness: false });
+    const cluster = await FaultTestCluster.create(settings, number);
     await cluster.start();
     clusters.push({
       cluster,
@@ -121,11 +103,8 @@ async function fillTable(member: FaultTestMember, gib: number): Promise<number> 
     "ALTER INSTANCE DISABLE INNODB REDO_LOG",
   );
   let rows = 0;
-  for (
-    ;
-    statSync(join(member.dataDirectory, "mysql/app/wide.ibd")).size < gib * 2 ** 30;
-    rows += ROWS_PER_INSERT
-  )
+  const file = join(member.dataDirectory, "mysql/app/wide.ibd");
+  for (; statSync(file).size < gib * 2 ** 30; rows += ROWS_PER_INSERT)
     await run(`INSERT INTO app.wide
       WITH RECURSIVE s (i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM s WHERE i < ${ROWS_PER_INSERT - 1})
       SELECT ${rows} + i, 0, REPEAT('0123456789', 700) FROM s`);
@@ -194,6 +173,4 @@ function report(clusters: readonly LoadedCluster[]): void {
   );
 }
 
-main()
-  .catch((cause: unknown) => reportCommandFailure(cause, []))
-  .finally(() => process.exit());
+runFaultCommand({ run: measureAll });

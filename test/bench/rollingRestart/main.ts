@@ -10,41 +10,35 @@ import { appendFileSync, cpSync, mkdirSync, readdirSync, rmSync } from "node:fs"
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { Writable } from "node:stream";
-import { AGENT_OVERRIDE_ENV } from "../../../agent/runtime/env";
 import { MYSQL_PORT } from "../../../api/wire/agent";
 import { PROXY_PORTS } from "../../../api/wire/proxy";
 import { bundleEntryPoint } from "../../../scripts/images/bundle";
 import { CHECKOUT_ROOT } from "../../../scripts/lib/directories";
 import { FaultTestCluster } from "../../faults/members/cluster";
-import { getIsolatedRunDirectory, runInNamespaces } from "../../kit/faults/isolate";
 import type { FaultTestMember } from "../../faults/members/member";
-import { createNetworkBridge } from "../../kit/faults/network";
-import { buildPreloadShim } from "../../faults/members/shim";
 import { TOPOLOGY_INTENTS, type TopologyName } from "../../faults/members/topologies";
 import { fetchMavenJar } from "../../kit/applications/packages";
 import { readChoiceFromEnv, readPositiveNumberFromEnv } from "../../kit/command/environment";
 import { TEST_OUTPUT_DIRECTORY } from "../../kit/command/result";
-import { reportCommandFailure } from "../../kit/command/terminal";
 import { extractCommit } from "../../kit/extractRelease";
 import { TestProcessGroup } from "../../kit/monitoring/processes";
 import { TEST_MYSQL_ACCOUNTS } from "../../kit/process/cluster";
-import { installMysqlPackage } from "../../kit/process/mysqlPackage";
 import { HAPROXY_PACKAGES, MYSQL_ROUTER_PACKAGES } from "../../kit/proxy/packages";
 import { PROXYSQL_BINARY_PATH } from "../../kit/proxy/proxysql";
 import { sleep, waitUntil } from "../../kit/waits";
 import { RestartableProxyPod } from "../../faults/proxy/pod";
 import { routeServices, SERVICE_IPS } from "./services";
 import { formatMaintenanceTable, MaintenanceTally } from "./tally";
+import {
+  buildRelaxedTiming,
+  exitWithFailure,
+  prepareFaultHarness,
+  PROXY_SIDECAR_BUNDLE,
+  runFaultCommand,
+} from "../../faults/members/harness";
 
 const LOGS = join(TEST_OUTPUT_DIRECTORY, "rolling-restart");
-const BUNDLES = {
-  agent: "agent/main.ts",
-  supervisor: "agent/supervisor/main.ts",
-  guide: "workloads/proxy/main.ts",
-};
 const JARS = ["com.zaxxer:HikariCP:6.3.0", "org.slf4j:slf4j-api:1.7.36", "com.mysql:mysql-connector-j:9.7.0"];
-/** With so many processes on one machine, agents stall. That alone must not cause a failover. */
-const ELECTION_TIMEOUT_MS = 3_000;
 /** Stands for the readiness probe and the reconcile that precede the controller's next step. */
 const STEP_PAUSE_MS = 1_500;
 const WARM_UP_MS = 4_000;
@@ -81,22 +75,15 @@ async function startCluster(directory: string): Promise<FaultTestCluster> {
   const commit = process.env["COMMIT"];
   const source = commit ? join(directory, "source") : CHECKOUT_ROOT;
   if (commit) extractCommit(commit, source);
-  for (const [name, file] of Object.entries(BUNDLES))
-    await bundleEntryPoint(source, file, join(directory, `${name}.js`));
-  await createNetworkBridge();
-  const settings = {
-    directory,
-    shimLibrary: await buildPreloadShim(directory),
-    dataMegabytes: 1_000,
-    volumeBacking: "memory",
-    electionTimeoutMs: ELECTION_TIMEOUT_MS,
+  const cluster = await FaultTestCluster.create({
+    ...(await prepareFaultHarness(directory, { source, bundles: PROXY_SIDECAR_BUNDLE })),
+    ...buildRelaxedTiming(3_000),
+    heartbeatMs: 150,
     topology: readChoiceFromEnv<TopologyName>("TOPOLOGY", "raft", TOPOLOGY_INTENTS),
-    env: { [AGENT_OVERRIDE_ENV.peerTimeoutMs]: String(ELECTION_TIMEOUT_MS / 2) },
-  } as const;
-  const cluster = await FaultTestCluster.create(settings, 0, { members: 3, witness: false });
+  });
   await cluster.start();
   cluster.members.forEach(raiseMysqldPriority);
-  routeServices(cluster.publishDirectory).catch(fail);
+  routeServices(cluster.publishDirectory).catch(exitWithFailure);
   await cluster.createTables(["CREATE TABLE IF NOT EXISTS app.requests (id INT AUTO_INCREMENT PRIMARY KEY)"]);
   return cluster;
 }
@@ -136,7 +123,7 @@ function startDriver([program = "", ...args]: readonly string[], onLine: (line: 
   const { username, password, database } = TEST_MYSQL_ACCOUNTS.app;
   const env = { ...process.env, DB_username: username, DB_password: password, DB_database: database };
   const child = spawn(program, args, { env, stdio: ["pipe", "pipe", "inherit"] });
-  child.once("exit", () => fail(new Error(`${program} exited unexpectedly`)));
+  child.once("exit", () => exitWithFailure(new Error(`${program} exited unexpectedly`)));
   createInterface(child.stdout).on("line", onLine);
   return child.stdin;
 }
@@ -221,27 +208,23 @@ function saveLogs(cluster: FaultTestCluster, directory: string): void {
     cpSync(join(directory, name), join(LOGS, name));
 }
 
-async function main(): Promise<void> {
-  // Everything is downloaded first, because the namespaces have no external network access.
+async function fetchJars(): Promise<string[]> {
   const jars: string[] = [];
   for (const artifact of JARS) jars.push(await fetchMavenJar(artifact));
-  const directory = getIsolatedRunDirectory();
-  if (directory === undefined) {
-    await installMysqlPackage();
+  return jars;
+}
+
+runFaultCommand({
+  async prepare() {
+    await fetchJars();
     await HAPROXY_PACKAGES.install();
     await MYSQL_ROUTER_PACKAGES.install();
-    process.exit(await runInNamespaces([process.execPath, "--import", "tsx", __filename]));
-  }
-  rmSync(LOGS, { recursive: true, force: true });
-  mkdirSync(LOGS, { recursive: true });
-  const cluster = await startCluster(directory);
-  await measure(cluster, directory, jars).finally(() => saveLogs(cluster, directory));
-  process.exit(0); // This destroys the namespaces and every process in them.
-}
-
-function fail(cause: unknown): never {
-  reportCommandFailure(cause, []);
-  process.exit(1);
-}
-
-main().catch(fail);
+  },
+  async run(directory) {
+    rmSync(LOGS, { recursive: true, force: true });
+    mkdirSync(LOGS, { recursive: true });
+    const cluster = await startCluster(directory);
+    await measure(cluster, directory, await fetchJars()).finally(() => saveLogs(cluster, directory));
+    return true;
+  },
+});

@@ -20,15 +20,12 @@ import { BackupTestbed, type BackupTestbedSettings } from "./testbed";
 import { planBackupIncident, type BackupIncidentPlan } from "./plan";
 import { formatBackupIncident, type BackupIncidentRecord } from "./report";
 import type { TestStoreKind } from "./stores";
+import type { IncidentRange } from "../members/harness";
 
 /** Clusters are replaced because GTID sets grow with every failover, and PITR slows with every row. */
 const INCIDENTS_PER_CLUSTER = 20;
 
-export interface BackupFaultLaneSettings {
-  readonly seed: number;
-  /** First and last incident of the run. */
-  readonly firstIncident: number;
-  readonly lastIncident: number;
+export interface BackupFaultLaneSettings extends IncidentRange {
   readonly onlyFault?: BackupFaultName;
   /** Defaults to alternating between the store kinds. */
   readonly store?: TestStoreKind;

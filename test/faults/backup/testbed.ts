@@ -25,8 +25,6 @@ import { openTestStore, type TestStoreKind, type TestStore } from "./stores";
 import { WRITER_SCHEMA_SQL, GtidTrackingWriters } from "./writers";
 
 export interface BackupTestbedSettings extends FaultHarnessSettings {
-  /** Path of the backup.js bundle. */
-  readonly backupBundlePath: string;
   /** Every nth backup is a full one, and the others are differential. */
   readonly fullBackupEvery: number;
 }
@@ -111,14 +109,14 @@ export class BackupTestbed {
       const endpoint = await cluster.endpoint();
       return endpoint && { host: endpoint.ip, port: MEMBER_POD_PORTS.mysql };
     }, HARNESS_BRIDGE_IP);
-    const { backupBundlePath, shimLibrary, fullBackupEvery } = shared;
+    const { shimLibrary, fullBackupEvery } = shared;
     const pod = (name: string, ordinal: number, diskMegabytes: number): Promise<BackupJobPod> =>
       BackupJobPod.create({
         veth: getMemberLink(number, ordinal),
         directory: join(directory, name),
         diskMegabytes,
         shimLibrary,
-        bundlePath: backupBundlePath,
+        bundlePath: join(shared.directory, "backup.js"),
       });
     const jobPod = await pod("job", JOB_ORDINAL, 1_500);
     const archivePod = await pod("archive", ARCHIVE_ORDINAL, 200);

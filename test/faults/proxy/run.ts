@@ -28,10 +28,9 @@ import {
   type ProxyType,
 } from "./plan";
 import { RestartableProxyPod } from "./pod";
+import type { IncidentRange } from "../members/harness";
 
-export interface ProxyFaultRunOptions extends ProxyFaultPlanOptions {
-  readonly firstIncident: number;
-  readonly lastIncident: number;
+export interface ProxyFaultRunOptions extends ProxyFaultPlanOptions, IncidentRange {
   readonly drivers: ReadonlyMap<ProxyType, DriverSuite>;
 }
 
@@ -43,10 +42,8 @@ const PAUSE_MS = 600;
 async function openTestbed(shared: FaultHarnessSettings, run: ProxyFaultRunOptions): Promise<ProxyTestbed> {
   const cluster = await FaultTestCluster.create(shared);
   await cluster.start();
-  const [started, sidecarBundle] = [
-    new TestProcessGroup(shared.directory),
-    join(shared.directory, "guide.js"),
-  ];
+  const started = new TestProcessGroup(shared.directory);
+  const sidecarBundle = join(shared.directory, "guide.js");
   const ca = readFileSync(join(cluster.directory, "tls/ca.crt"), "utf8");
   const proxies: ProxyUnderTest[] = [];
   for (const [type, drivers] of run.drivers) {

@@ -7,49 +7,28 @@ import { join } from "node:path";
 import { createConnection } from "mysql2/promise";
 import { readPositiveNumberFromEnv } from "../../kit/command/environment";
 import { TEST_OUTPUT_DIRECTORY } from "../../kit/command/result";
-import { reportCommandFailure, formatTextTable } from "../../kit/command/terminal";
-import { bundleEntryPoint } from "../../../scripts/images/bundle";
+import { formatTextTable } from "../../kit/command/terminal";
 import { FaultTestCluster } from "../members/cluster";
-import { installMysqlPackage } from "../../kit/process/mysqlPackage";
 import { sleep } from "../../kit/waits";
 import { saveIncidentDiagnostics } from "../members/diagnostics";
 import { statementHadNoEffect } from "../../kit/clients/writeLoop";
-import { getIsolatedRunDirectory, runInNamespaces } from "../../kit/faults/isolate";
 import type { FaultTestMember } from "../members/member";
-import { createNetworkBridge, limitLinkBandwidth, removeBandwidthLimit } from "../../kit/faults/network";
-import { buildPreloadShim } from "../members/shim";
+import { limitLinkBandwidth, removeBandwidthLimit } from "../../kit/faults/network";
 import { BLOCKING_STATEMENT_SCENARIOS, ROOT_ACCOUNT, type StatementScenarioContext } from "./scenarios";
+import { prepareFaultHarness, runFaultCommand } from "../members/harness";
 
-const REPOSITORY = join(__dirname, "..", "..", "..");
 const WRITE_INTERVAL_MS = 100;
 /** Replicas must have time to apply transactions that took minutes on the primary. */
 const HEALTHY_TIMEOUT_MS = 900_000;
 
-async function main(): Promise<void> {
-  const directory = getIsolatedRunDirectory();
-  const names = readScenarioNames();
-  if (directory === undefined) {
-    await installMysqlPackage();
-    process.exitCode = await runInNamespaces([process.execPath, "--import", "tsx", __filename]);
-    return;
-  }
-  await createNetworkBridge();
-  for (const [name, source] of Object.entries({
-    agent: "agent/main.ts",
-    supervisor: "agent/supervisor/main.ts",
-  }))
-    await bundleEntryPoint(process.env["SOURCE"] || REPOSITORY, source, join(directory, `${name}.js`));
+async function runOnNewCluster(directory: string): Promise<boolean> {
   const megabytes = readPositiveNumberFromEnv("MB", 300);
-  const shimLibrary = await buildPreloadShim(directory);
-  const shared = {
-    directory,
-    shimLibrary,
-    electionTimeoutMs: 1_000,
-  };
-  const disk = { dataMegabytes: 3_000 + 12 * megabytes, volumeBacking: "loop" } as const;
-  const cluster = await FaultTestCluster.create({ ...shared, ...disk }, 0, { members: 3, witness: false });
-  const passed = await runScenarios(cluster, names, megabytes).finally(() => cluster.close());
-  process.exit(passed ? 0 : 1);
+  const cluster = await FaultTestCluster.create({
+    ...(await prepareFaultHarness(directory, { source: process.env["SOURCE"] || undefined })),
+    dataMegabytes: 3_000 + 12 * megabytes,
+    volumeBacking: "loop",
+  });
+  return runScenarios(cluster, readScenarioNames(), megabytes).finally(() => cluster.close());
 }
 
 function readScenarioNames(): string[] {
@@ -207,7 +186,4 @@ class BackgroundWriter {
   }
 }
 
-main().catch((cause: unknown) => {
-  reportCommandFailure(cause, []);
-  process.exit(1);
-});
+runFaultCommand({ prepare: async () => readScenarioNames(), run: runOnNewCluster });
