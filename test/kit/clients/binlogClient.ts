@@ -5,8 +5,9 @@ import { createConnection, type RowDataPacket } from "mysql2/promise";
 import { EVENT_HEADER_BYTES } from "../../../api/mysql/binlog";
 import { parseGtidSet } from "../../../api/mysql/gtid";
 import { encodeBinlogDumpGtidCommand } from "../../../workloads/binlog/encode";
-import { getConnectionSocket } from "../../../workloads/binlog/source";
 import { sleep } from "../waits";
+import { getConnectionSocket } from "../../../lib/mysqlProtocol/mysql2Client";
+import { framePackets, readPayloadLength } from "../../../lib/mysqlProtocol/packets";
 
 export const BINLOG_PASSWORD = "binlog-pw";
 
@@ -106,17 +107,15 @@ export class BinlogClient {
 }
 
 function writePacket(socket: Duplex, payload: Buffer): void {
-  const header = Buffer.alloc(4);
-  header.writeUIntLE(payload.length, 0, 3);
-  socket.write(Buffer.concat([header, payload]));
+  socket.write(framePackets(0, [payload]));
 }
 
 async function* readPackets(socket: Duplex): AsyncGenerator<Buffer> {
   let pending = Buffer.alloc(0);
   for await (const chunk of socket) {
     pending = Buffer.concat([pending, chunk as Buffer]);
-    while (pending.length >= 4 && pending.length >= 4 + pending.readUIntLE(0, 3)) {
-      const end = 4 + pending.readUIntLE(0, 3);
+    while (pending.length >= 4 && pending.length >= 4 + readPayloadLength(pending)) {
+      const end = 4 + readPayloadLength(pending);
       yield pending.subarray(4, end);
       pending = pending.subarray(end);
     }
