@@ -9,6 +9,8 @@ import {
   type ArchiveCheckpoint,
 } from "../../../api/wire/archive";
 import type { ArchiveState } from "../../../api/wire/archiveState";
+import { containsGtidSet, parseGtidSet } from "../../../api/mysql/gtid";
+import { queryExecutedGtidText, type QueryableServer } from "../process/checksums";
 import type { LoopbackService } from "../applications/service";
 import {
   LOOPBACK_PORTS,
@@ -89,6 +91,13 @@ export class ArchiverProcess {
       throw new Error(`${String(error)}; last state: ${JSON.stringify(last())}`, { cause: error });
     }
     return last() as ArchiveState;
+  }
+
+  /** Waits until the archive contains everything that `server` has executed so far. */
+  async waitForTransactionsOf(server: QueryableServer, timeoutMs = 120_000): Promise<void> {
+    const executed = parseGtidSet(await queryExecutedGtidText(server));
+    const isArchived = () => containsGtidSet(parseGtidSet(this.lastCheckpoint?.gtids ?? ""), executed);
+    await waitUntil("the archive to catch up", isArchived, timeoutMs);
   }
 
   async kill(): Promise<void> {

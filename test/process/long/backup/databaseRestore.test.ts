@@ -136,15 +136,7 @@ beforeAll(async () => {
       .get(String(uuid))
       ?.at(-1) ?? [];
   dropped = `${String(uuid)}:${end + 1}`;
-  await waitUntil(
-    "all is archived",
-    async () =>
-      containsGtidSet(
-        parseGtidSet(archive.lastCheckpoint?.gtids ?? ""),
-        parseGtidSet(await queryExecutedGtidText(primary)),
-      ),
-    120_000,
-  );
+  await archive.waitForTransactionsOf(primary);
 }, 900_000);
 afterAll(async () => {
   await archive?.kill();

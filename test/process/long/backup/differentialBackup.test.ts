@@ -3,7 +3,6 @@ import { execFileSync } from "node:child_process";
 import { renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { containsGtidSet, parseGtidSet } from "../../../../api/mysql/gtid";
 import type { RestoreJobConfig } from "../../../../api/wire/backups";
 import { bundleEntryPoint } from "../../../../scripts/images/bundle";
 import {
@@ -25,7 +24,6 @@ import {
 import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { waitUntil } from "../../../kit/waits";
 import { readDocCommands } from "../../../samples/docCommands";
-import { queryExecutedGtidText } from "../../../kit/process/checksums";
 import { InPlaceRestoreDriver } from "../../../kit/backup/inPlaceRestoreDriver";
 import { readKeyringSealingKeyId } from "../../../kit/backup/keyringStatus";
 import { findFilesContainingText } from "../../../kit/backup/plainTextSearch";
@@ -184,12 +182,7 @@ describe.each([
       const expected = await readChecksums();
       const [row] = await primary.sql("SELECT DATE_FORMAT(UTC_TIMESTAMP(6), '%Y-%m-%dT%H:%i:%s.%fZ') at");
       await primary.sql("DELETE FROM shop.large WHERE id < 100");
-      const last = parseGtidSet(await queryExecutedGtidText(primary));
-      await waitUntil(
-        "the archive",
-        () => containsGtidSet(parseGtidSet(archive.lastCheckpoint?.gtids ?? ""), last),
-        LONG_MS,
-      );
+      await archive.waitForTransactionsOf(primary, LONG_MS);
       const config = buildRestoreConfig({ path: clusterId, to: { time: String(row?.["at"]) } });
       expect((await runJob("restore", config)).path).toBe(differential.path);
       expect(await readDatadirChecksums(locate("volume/mysql"), config)).toEqual(expected);

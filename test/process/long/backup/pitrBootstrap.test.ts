@@ -4,7 +4,6 @@
  */
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { containsGtidSet, parseGtidSet } from "../../../../api/mysql/gtid";
 import { LoopbackService } from "../../../kit/applications/service";
 import { startClusterArchiver, ArchiverProcess } from "../../../kit/backup/archiveJob";
 import {
@@ -14,7 +13,6 @@ import {
 } from "../../../kit/backup/backupJob";
 import { LoopbackCluster } from "../../../kit/process/cluster";
 import { waitUntil } from "../../../kit/waits";
-import { queryExecutedGtidText } from "../../../kit/process/checksums";
 import {
   runFaultUnderWrites,
   checkDataIntegrity,
@@ -55,9 +53,7 @@ test("bootstraps a healthy cluster from a point in time after the backup", async
   const time = String(row?.["at"]);
   await more(20);
   await Promise.all(writers.map((writer) => writer.stop()));
-  const last = parseGtidSet(await queryExecutedGtidText(primary));
-  const isArchived = (): boolean => containsGtidSet(parseGtidSet(archive.lastCheckpoint?.gtids ?? ""), last);
-  await waitUntil("all is archived", isArchived, 120_000);
+  await archive.waitForTransactionsOf(primary);
 
   const data = join(cluster.directory, "volume");
   const config = prepareRestoreJobConfig(cluster, {

@@ -5,7 +5,6 @@
 import { mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { containsGtidSet, parseGtidSet } from "../../../../api/mysql/gtid";
 import type { RestoreJobConfig } from "../../../../api/wire/backups";
 import { startClusterArchiver, ArchiverProcess } from "../../../kit/backup/archiveJob";
 import {
@@ -18,8 +17,6 @@ import { LoopbackCluster } from "../../../kit/process/cluster";
 import { buildImageChrootCommand, chownToPodUser } from "../../../kit/process/imageRoot";
 import { POD_NODE_BINARY } from "../../../kit/process/instance";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
-import { waitUntil } from "../../../kit/waits";
-import { queryExecutedGtidText } from "../../../kit/process/checksums";
 import { NO_DATA_LOSS, runFaultUnderWrites, checkDataIntegrity } from "../../../kit/clients/loopbackWriters";
 import { unpackImageRoot } from "../../../../scripts/images/cache";
 import { initialiseForWriters } from "../../../kit/loopback/steps";
@@ -87,9 +84,7 @@ test("backs up, archives and restores to a point in time on the official image",
   const [row] = await primary.sql("SELECT DATE_FORMAT(UTC_TIMESTAMP(6), '%Y-%m-%dT%H:%i:%s.%fZ') at");
   await connection.query("INSERT INTO app.ids VALUES ('after')");
   connection.destroy();
-  const last = parseGtidSet(await queryExecutedGtidText(primary));
-  const isArchived = (): boolean => containsGtidSet(parseGtidSet(archive?.lastCheckpoint?.gtids ?? ""), last);
-  await waitUntil("all is archived", isArchived, 120_000);
+  await archive.waitForTransactionsOf(primary);
 
   const data = join(cluster.directory, "volume");
   mkdirSync(data);

@@ -7,7 +7,6 @@ import { copyFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { scanBinlogFile } from "../../../../agent/binlog/scan";
-import { containsGtidSet, parseGtidSet } from "../../../../api/mysql/gtid";
 import { KeyringManager } from "../../../../lib/keyring/manager";
 import { LoopbackService } from "../../../kit/applications/service";
 import { startClusterArchiver, ArchiverProcess } from "../../../kit/backup/archiveJob";
@@ -19,7 +18,6 @@ import {
 } from "../../../kit/backup/backupJob";
 import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { waitUntil } from "../../../kit/waits";
-import { queryExecutedGtidText } from "../../../kit/process/checksums";
 import { readKeyringSealingKeyId } from "../../../kit/backup/keyringStatus";
 import { InPlaceRestoreDriver } from "../../../kit/backup/inPlaceRestoreDriver";
 import { findFilesContainingText } from "../../../kit/backup/plainTextSearch";
@@ -82,9 +80,7 @@ test("point-in-time recovery of an encrypted cluster restores exactly the rows b
   const later = await write("later");
   const [row] = await stagingInstance.sql("SELECT DATE_FORMAT(UTC_TIMESTAMP(6), '%Y-%m-%dT%H:%i:%s.%fZ') at");
   written = [early, later, await write("last")];
-  const last = parseGtidSet(await queryExecutedGtidText(stagingInstance));
-  const isArchived = (): boolean => containsGtidSet(parseGtidSet(archive.lastCheckpoint?.gtids ?? ""), last);
-  await waitUntil("all is archived", isArchived, 120_000);
+  await archive.waitForTransactionsOf(stagingInstance);
   expect(await findFilesContainingText(store().path, TEXT)).toEqual([]);
 
   const data = join(cluster.directory, "volume");
