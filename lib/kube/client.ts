@@ -289,11 +289,11 @@ export class HttpKubeClient implements KubeClient, KubeWatchSource {
       readonly metadata: { readonly resourceVersion: string; readonly continue?: string };
       readonly items?: readonly KubeObject[];
     };
-    const { resourceVersion, continue: continueToken } = list.metadata;
+    const { resourceVersion, continue: nextToken } = list.metadata;
     // List items have no apiVersion or kind, or those of PartialObjectMetadata.
     const items = (list.items ?? []).map((item) => ({ ...item, apiVersion, kind }));
     const page = { items, resourceVersion, bytes: body.length };
-    return { ...page, ...(continueToken !== undefined && continueToken !== "" && { continueToken }) };
+    return { ...page, ...(nextToken !== undefined && nextToken !== "" && { continueToken: nextToken }) };
   }
 
   async watch(query: KubeListQuery, from: string, listener: KubeWatchListener): Promise<void> {
