@@ -6,14 +6,15 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createConnection, type Connection } from "mysql2/promise";
+import type { Connection } from "mysql2/promise";
 import { createRaftMysqld, type RaftMysqld } from "../../../agent/raft/mysqld";
 import type { MysqldLimits, ManagedMysqldOptions, AccountSecrets } from "../../../agent/mysqld/options";
 import type { RaftEvent, RaftTerm, MysqldAction, MysqldActionEvent } from "../../../agent/raft/core/types";
 import { openAgentStateStore, type AgentStateStore } from "../../../agent/store/store";
 import { createLoopbackCertificates } from "./certificates";
+import { queryExecutedGtidText } from "../process/checksums";
 import { waitUntil } from "../waits";
-import { queryOnNewConnection } from "../process/query";
+import { openConnection, queryOnNewConnection } from "../process/query";
 import { SMALL_MYSQLD_OPTIONS } from "../process/options";
 import { prepareMysqlPackage } from "../process/mysqlPackage";
 import { copyDataDirectoryTemplate } from "../process/template";
@@ -258,13 +259,11 @@ export class LabMember {
     const where = viaSocket
       ? { socketPath: this.options.paths.socket }
       : { host: this.host, port: this.port, ssl: { rejectUnauthorized: false } };
-    const connection = await createConnection({
+    return openConnection({
       ...where,
       user: account.username,
       password: account.password,
     });
-    connection.on("error", () => undefined);
-    return connection;
   }
 
   async canLogIn(account: { username: string; password: string }, viaSocket = false): Promise<boolean> {
@@ -284,8 +283,8 @@ export class LabMember {
     return Number(await readFile(String(row?.["file"]), "utf8"));
   }
 
-  async executedGtids(): Promise<string> {
-    return String((await this.sql("SELECT @@global.gtid_executed e"))[0]?.["e"]).replace(/\s/g, "");
+  executedGtids(): Promise<string> {
+    return queryExecutedGtidText(this);
   }
 
   async uuid(): Promise<string> {

@@ -1,24 +1,22 @@
 /** SQL sessions on an instance of a loopback cluster. */
-import { join } from "node:path";
-import { createConnection, type Connection, type ConnectionOptions } from "mysql2/promise";
+import type { Connection } from "mysql2/promise";
 import { TEST_MYSQL_ACCOUNTS, type LoopbackInstance } from "../process/cluster";
+import { queryOnNewConnection } from "../process/query";
+import { getAgentLogin } from "../process/podSetup";
 
-/** Returns the options for a login over the instance's socket. The account defaults to the agent's. */
-export const getSocketLogin = (
+export function queryAsRoot(
   { directory }: LoopbackInstance,
-  { username: user, password } = TEST_MYSQL_ACCOUNTS.system,
-): ConnectionOptions => ({ socketPath: join(directory, "run/mysqld.sock"), user, password });
-
-export const connectAsSystem = (
-  instance: LoopbackInstance,
-  options: ConnectionOptions = {},
-): Promise<Connection> => createConnection({ ...getSocketLogin(instance), ...options });
+  statement: string,
+): Promise<Record<string, unknown>[]> {
+  const { username: user, password } = TEST_MYSQL_ACCOUNTS.root;
+  return queryOnNewConnection({ ...getAgentLogin(directory), user, password }, statement);
+}
 
 /** Runs the statements in one session of the agent's account. */
-export const runAsSystem = async (
+export const runAsAgent = async (
   instance: LoopbackInstance,
   ...statements: readonly string[]
-): Promise<void> => runAndClose(await connectAsSystem(instance), statements);
+): Promise<void> => runAndClose(await instance.connectAsAgent(), statements);
 
 /** Runs the statements in one session of the application's account. */
 export const runAsApplication = async (

@@ -5,13 +5,14 @@ import { existsSync } from "node:fs";
 import { cp, mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { createConnection, type Connection } from "mysql2/promise";
+import type { Connection } from "mysql2/promise";
 import { createTestCa, writeCertificates } from "../certificates";
 import { ensureMysqlWithLegacyTls } from "../process/condaMysql";
 import { prepareMysqlPackage, TEST_CACHE_DIRECTORY } from "../process/mysqlPackage";
 import { waitUntil } from "../waits";
 import { installMysql57 } from "../dumps/legacyMysql";
 import { buildMariadbServerCommands, ensureDumpChroot, type DumpChrootName } from "../dumps/servers";
+import { openConnection } from "../process/query";
 
 /** The Debian releases with MariaDB 10.11 and 11.8. */
 const MARIADB_CHROOTS: Readonly<Record<string, DumpChrootName>> = {
@@ -137,9 +138,7 @@ export class ExternalTestServer {
 
   /** Connects through the socket, without a password. */
   async connect(user = "root"): Promise<Connection> {
-    const connection = await createConnection({ socketPath: join(this.directory, "s"), user });
-    connection.on("error", () => undefined);
-    return connection;
+    return openConnection({ socketPath: join(this.directory, "s"), user });
   }
 
   async run(statements: readonly (string | readonly [string, readonly unknown[]])[]): Promise<void> {

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { copyFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
-import { createConnection, type Connection } from "mysql2/promise";
+import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, expect } from "vitest";
 import { getKubectlTarget } from "../../../../sandbox/kube";
 import {
@@ -20,6 +20,7 @@ import { readCluster, waitForHealthyCluster, type ClusterRef } from "../../../ki
 import { installNpmPackage, packCheckout, type InstalledPackage } from "../../../kit/npmPackage";
 import { waitFor, waitUntil } from "../../../kit/waits";
 import { clusterTest } from "../../support/sharedCluster";
+import { openConnection } from "../../../kit/process/query";
 
 const SHOP: ClusterRef = { namespace: "e2e-laptop", name: "shop" };
 const LIMIT_MS = 600_000;
@@ -64,14 +65,13 @@ async function withConnection<T>(
   use: (connection: Connection) => Promise<T>,
   target = forwarded,
 ): Promise<T> {
-  const connection = await createConnection({
+  const connection = await openConnection({
     ...target,
     host: "127.0.0.1",
     user: "app",
     database: "app",
     connectTimeout: 60_000,
   });
-  connection.on("error", () => undefined);
   try {
     return await use(connection);
   } finally {

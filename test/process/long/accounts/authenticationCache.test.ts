@@ -18,7 +18,7 @@ import { requestSwitchover } from "../../../kit/process/switchover";
 import { waitUntil } from "../../../kit/waits";
 import { findReplica, startRelaxedCluster } from "../../../kit/loopback/steps";
 import { buildTestUser } from "../../../kit/desiredUser";
-import { runAsSystem } from "../../../kit/loopback/sessions";
+import { runAsAgent } from "../../../kit/loopback/sessions";
 
 const [FIRST_PASSWORD, SECOND_PASSWORD] = ["a first password of é", "the second one"];
 const HASHES = {
@@ -79,7 +79,7 @@ test("a declared user logs in without TLS with both passwords, also after FLUSH 
   await declare(SECOND_PASSWORD, FIRST_PASSWORD);
   await waitForLoginOnAll("logins with the new password", USER.name, SECOND_PASSWORD);
   await waitForLoginOnAll("logins with the previous password", USER.name, FIRST_PASSWORD);
-  await runAsSystem(await cluster.waitForPrimary({ limitMs: LIMIT_MS }), "FLUSH PRIVILEGES");
+  await runAsAgent(await cluster.waitForPrimary({ limitMs: LIMIT_MS }), "FLUSH PRIVILEGES");
   await waitForLoginOnAll("logins after FLUSH PRIVILEGES", USER.name, SECOND_PASSWORD);
 });
 

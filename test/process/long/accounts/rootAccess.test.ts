@@ -1,6 +1,6 @@
 /** Tests enabling and disabling remote root logins with `spec.rootAccess` on a running cluster. */
 import { connect } from "node:net";
-import { createConnection, type Connection } from "mysql2/promise";
+import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { dumpAccounts } from "../../../../workloads/dump/accounts";
 import {
@@ -11,6 +11,7 @@ import {
 } from "../../../kit/process/cluster";
 import { waitUntil } from "../../../kit/waits";
 import { startRelaxedCluster } from "../../../kit/loopback/steps";
+import { openConnection } from "../../../kit/process/query";
 
 let cluster: LoopbackCluster;
 let primary: LoopbackInstance;
@@ -39,8 +40,7 @@ async function login(at: LoopbackInstance, { tls = true, from = "127.0.0.1", pas
     password: password ?? TEST_MYSQL_ACCOUNTS.root.password,
   };
   const ssl = tls ? { rejectUnauthorized: false } : undefined;
-  const connection = await createConnection({ ...account, stream, ssl });
-  connection.on("error", () => undefined);
+  const connection = await openConnection({ ...account, stream, ssl });
   open.push(connection);
   return connection;
 }

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { DatabaseRestoreConfig, DatabaseSwapConfig } from "../../../../api/wire/backups";
-import { containsGtidSet, parseGtidSet } from "../../../../api/mysql/gtid";
+import { parseGtidSet } from "../../../../api/mysql/gtid";
 import { buildStagingDatabaseName } from "../../../../api/wire/stagingDatabases";
 import { LoopbackService } from "../../../kit/applications/service";
 import { startClusterArchiver, ArchiverProcess } from "../../../kit/backup/archiveJob";
@@ -16,7 +16,6 @@ import {
   startBackupJobProcess,
 } from "../../../kit/backup/backupJob";
 import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
-import { waitUntil } from "../../../kit/waits";
 import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
 import {
   readContentsWithChecksums,
@@ -24,10 +23,10 @@ import {
   type DatabaseContents,
 } from "../../../kit/dumps/contents";
 import { SHOP_FIXTURE_STATEMENTS } from "../../../kit/dumps/shop";
-import { queryExecutedGtidText } from "../../../kit/process/checksums";
+import { waitForCatchUp, queryExecutedGtidText } from "../../../kit/process/checksums";
 import { declareRestoreAccount } from "../../../kit/backup/restoreLogin";
 import { createWriterTable } from "../../../kit/clients/loopbackWriters";
-import { connectAsSystem, runAsSystem } from "../../../kit/loopback/sessions";
+import { runAsAgent } from "../../../kit/loopback/sessions";
 import { openPrimaryService, startRelaxedCluster } from "../../../kit/loopback/steps";
 import { takeTestBackup, expectJobFailure } from "../../../kit/backup/jobAssertions";
 
@@ -49,11 +48,11 @@ async function admin<T>(
   instance: LoopbackInstance,
   work: (connection: Connection) => Promise<T>,
 ): Promise<T> {
-  const connection = await connectAsSystem(instance);
+  const connection = await instance.connectAsAgent();
   return work(connection).finally(() => connection.destroy());
 }
 
-const run = async (...statements: readonly string[]) => runAsSystem(await waitForPrimary(), ...statements);
+const run = async (...statements: readonly string[]) => runAsAgent(await waitForPrimary(), ...statements);
 
 const contents = async (database: string, instance?: LoopbackInstance): Promise<DatabaseContents> =>
   admin(instance ?? (await waitForPrimary()), async (connection) => {
@@ -174,12 +173,7 @@ test("restores databases to a point in time without affecting others, and revert
   );
   const primary = await waitForPrimary();
   const replica = cluster.instances.find((each) => each !== primary) ?? primary;
-  const all = parseGtidSet(await queryExecutedGtidText(primary));
-  await waitUntil(
-    "the replica",
-    async () => containsGtidSet(parseGtidSet(await queryExecutedGtidText(replica)), all),
-    60_000,
-  );
+  await waitForCatchUp(primary, [replica]);
   // Events are disabled on a replica.
   const { shop = {}, stock = {} } = good;
   expect({

@@ -6,13 +6,12 @@ import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { buildStagingDatabaseName, type StagingDatabaseRole } from "../../../../api/wire/stagingDatabases";
 import { dropSetAsideDatabases, swapDatabases } from "../../../../workloads/databaseRestore/swap";
-import type { SqlQueryFunction } from "../../../../workloads/databaseRestore/primary";
 import {
   createDatabaseRestoreRecord,
   type DatabaseRestoreRecord,
 } from "../../../../workloads/databaseRestore/record";
 import { renameDatabasesForStaging } from "../../../../workloads/databaseRestore/renameForStaging";
-import type { SqlResultRow } from "../../../../workloads/job/mysqld";
+import type { SqlQueryFunction, SqlResultRow } from "../../../../workloads/job/mysqld";
 import { readDatabaseContents, type DatabaseContents } from "../../../kit/dumps/contents";
 import { buildMysqlServerCommands, DumpSourceServer } from "../../../kit/dumps/servers";
 import { SHOP_FIXTURE_STATEMENTS } from "../../../kit/dumps/shop";

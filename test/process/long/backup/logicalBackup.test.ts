@@ -33,9 +33,10 @@ import {
 import { buildMysqlServerCommands, DumpSourceServer } from "../../../kit/dumps/servers";
 import { SHOP_FIXTURE_STATEMENTS } from "../../../kit/dumps/shop";
 import { readDocCommands } from "../../../samples/docCommands";
-import { connectAsSystem } from "../../../kit/loopback/sessions";
 import { initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
 import { expectJobFailure, expectJobSuccess } from "../../../kit/backup/jobAssertions";
+import { openConnection } from "../../../kit/process/query";
+import { getAgentLogin } from "../../../kit/process/podSetup";
 
 const KEY = "0123456789abcdef".repeat(4);
 const MIB = 2 ** 20;
@@ -51,7 +52,7 @@ let clients: DumpJobConfig["clients"];
 const getStore = () => getDirectoryStore(cluster);
 
 async function contents(instance: LoopbackInstance, database: string): Promise<DatabaseContents> {
-  const connection = await connectAsSystem(instance, { database });
+  const connection = await openConnection({ ...getAgentLogin(instance.directory), database });
   return readContentsWithChecksums(connection).finally(() => connection.destroy());
 }
 
@@ -64,7 +65,7 @@ beforeAll(async () => {
     (await connectAsApplication(primary.host)).destroy();
     return true;
   });
-  const admin = await connectAsSystem(primary);
+  const admin = await primary.connectAsAgent();
   // ROW_FORMAT=FIXED is specific to MyISAM, and the cluster creates all tables as InnoDB.
   const shop = SHOP_FIXTURE_STATEMENTS.map((each) =>
     typeof each === "string" ? each.replace("ROW_FORMAT=FIXED", "") : each,
@@ -221,7 +222,7 @@ describe("a dump of selected databases", () => {
   test("stores large tables in parts of their own, which load with the documented commands", async () => {
     // The statistics decide which tables are large, so a few rows are enough.
     const large = ["one", "two", "three"];
-    const admin = await connectAsSystem(primary, { database: "shop" });
+    const admin = await openConnection({ ...getAgentLogin(primary.directory), database: "shop" });
     for (const table of large) {
       await admin.query(`CREATE TABLE ${table} (id INT PRIMARY KEY, name CHAR(36)) STATS_AUTO_RECALC=0`);
       await admin.query(`INSERT INTO ${table} VALUES (1, UUID()), (2, UUID())`);

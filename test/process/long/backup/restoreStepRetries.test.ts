@@ -10,6 +10,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { CREATE_INTERNAL_TABLES } from "../../../../api/mysql/initialData";
 import type { RestoreJobConfig } from "../../../../api/wire/backups";
 import {
+  type SqlQueryFunction,
   COPIED_DATA_MYSQLD_OPTIONS,
   JobMysqld,
   NON_DURABLE_MYSQLD_OPTIONS,
@@ -19,7 +20,6 @@ import { getPartialDatadir } from "../../../../workloads/dataDirectory/restoreMa
 import { restorePhysicalBackup } from "../../../../workloads/restore/physical";
 import { resolveRestoreDestination } from "../../../../workloads/dataDirectory/target";
 import { DATABASE_SWAP_STEPS } from "../../../../workloads/databaseRestore/swapSteps";
-import type { SqlQueryFunction } from "../../../../workloads/databaseRestore/primary";
 import { createDatabaseRestoreRecord } from "../../../../workloads/databaseRestore/record";
 import { renameDatabasesForStaging } from "../../../../workloads/databaseRestore/renameForStaging";
 import { openBackupStore } from "../../../../workloads/store/open";

@@ -18,8 +18,9 @@ import {
 import { LoopbackCluster } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { declareRestoreAccount } from "../../../kit/backup/restoreLogin";
-import { connectAsSystem } from "../../../kit/loopback/sessions";
 import { initialiseCluster, openPrimaryService } from "../../../kit/loopback/steps";
+import { openConnection } from "../../../kit/process/query";
+import { getAgentLogin } from "../../../kit/process/podSetup";
 
 const ORDERS = { database: "Shop", name: "Orders" };
 const SUCCEEDED = { path: expect.any(String) as string };
@@ -34,7 +35,8 @@ const store = () => getDirectoryStore(cluster);
 
 /** Returns the first column of the last statement's rows. */
 async function run(...statements: readonly string[]): Promise<string[]> {
-  const connection = await connectAsSystem(await cluster.waitForPrimary(), { rowsAsArray: true });
+  const { directory } = await cluster.waitForPrimary();
+  const connection = await openConnection({ ...getAgentLogin(directory), rowsAsArray: true });
   try {
     let rows: unknown;
     for (const statement of statements) [rows] = await connection.query(statement);

@@ -8,13 +8,16 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { TableSelection } from "../../../../api/wire/restore";
 import { assertRestorable } from "../../../../workloads/databaseRestore/checks";
-import type { SqlQueryFunction } from "../../../../workloads/databaseRestore/primary";
 import { createDatabaseRestoreRecord } from "../../../../workloads/databaseRestore/record";
 import { buildTableScope, renameTablesForStaging } from "../../../../workloads/databaseRestore/selectTables";
 import { quoteTableName } from "../../../../workloads/databaseRestore/storedObjects";
 import { swapDatabases } from "../../../../workloads/databaseRestore/swap";
 import { DATABASE_SWAP_STEPS } from "../../../../workloads/databaseRestore/swapSteps";
-import { JobMysqld, NON_DURABLE_MYSQLD_OPTIONS } from "../../../../workloads/job/mysqld";
+import {
+  type SqlQueryFunction,
+  JobMysqld,
+  NON_DURABLE_MYSQLD_OPTIONS,
+} from "../../../../workloads/job/mysqld";
 import { buildTestMysqldConfig } from "../../../kit/backup/backupJob";
 import { removeDirectoryTree } from "../../../kit/backup/historyServer";
 import { quoteIdentifier } from "../../../../api/mysql/quote";

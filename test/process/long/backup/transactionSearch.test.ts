@@ -18,7 +18,7 @@ import { waitUntil } from "../../../kit/waits";
 import { LOGGED_CHANGES } from "../../../samples/loggedChanges";
 import { queryExecutedGtidText } from "../../../kit/process/checksums";
 import { findReplica, initialiseCluster } from "../../../kit/loopback/steps";
-import { runAsSystem } from "../../../kit/loopback/sessions";
+import { runAsAgent } from "../../../kit/loopback/sessions";
 
 const LIMIT_MS = 120_000;
 
@@ -47,7 +47,7 @@ afterAll(async () => {
   await cluster?.close();
 });
 
-const runInOneSession = (statements: readonly string[]) => runAsSystem(primary, ...statements);
+const runInOneSession = (statements: readonly string[]) => runAsAgent(primary, ...statements);
 
 /** Returns the last column of each line. */
 async function search(searched: SearchedCluster, ...flags: string[]): Promise<string[]> {

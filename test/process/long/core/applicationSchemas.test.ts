@@ -15,10 +15,9 @@ import {
   LOOPBACK_PORTS,
   type LoopbackInstance,
 } from "../../../kit/process/cluster";
-import { queryOnNewConnection } from "../../../kit/process/query";
 import { waitUntil } from "../../../kit/waits";
 import { initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
-import { getSocketLogin } from "../../../kit/loopback/sessions";
+import { queryAsRoot } from "../../../kit/loopback/sessions";
 
 interface Schema extends DebianPackage {
   /** The SQL files, in load order. */
@@ -117,7 +116,7 @@ beforeAll(async () => {
   cluster = await startRelaxedCluster({ subnet: 62 });
   primary = await initialiseCluster(cluster, 180_000);
   await waitUntil("the accounts of root and the application", async () => {
-    await asRoot("SELECT 1");
+    await queryAsRoot(primary, "SELECT 1");
     return (await load("app", "SELECT 1")) === "";
   });
 });
@@ -125,12 +124,9 @@ afterAll(() => cluster.close());
 
 /** Creates the database as root, as described in docs/connect.md. */
 async function createDatabase(name: string): Promise<void> {
-  await asRoot(`CREATE DATABASE ${name}`);
-  await asRoot(`GRANT ALL ON ${name}.* TO app`);
+  await queryAsRoot(primary, `CREATE DATABASE ${name}`);
+  await queryAsRoot(primary, `GRANT ALL ON ${name}.* TO app`);
 }
-
-const asRoot = (statement: string) =>
-  queryOnNewConnection(getSocketLogin(primary, TEST_MYSQL_ACCOUNTS.root), statement);
 
 /** Returns the client's error output, or "" on success. */
 function load(database: string, text: string): Promise<string> {

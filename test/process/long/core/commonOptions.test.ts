@@ -9,7 +9,7 @@ import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
 import { createWriterTable } from "../../../kit/clients/loopbackWriters";
 import { crashPrimary, findReplica } from "../../../kit/loopback/steps";
-import { getSocketLogin } from "../../../kit/loopback/sessions";
+import { getAgentLogin } from "../../../kit/process/podSetup";
 
 /** Each of these options has broken the agent's sessions, or could. */
 const SESSION_OPTIONS = {
@@ -47,7 +47,7 @@ const failOver = async () => crashPrimary(cluster, await cluster.waitForPrimary(
 
 /** Connects as the agent does, because few queries work in a session that inherits these options. */
 async function queryAsAgent(instance: LoopbackInstance, sql: string): Promise<unknown> {
-  const connection = await connectToMysqld(getSocketLogin(instance));
+  const connection = await connectToMysqld(getAgentLogin(instance.directory));
   const [rows] = await connection.query(sql).finally(() => connection.destroy());
   return rows;
 }

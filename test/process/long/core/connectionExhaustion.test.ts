@@ -4,17 +4,11 @@
 import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { buildConnectionExhaustionQuery } from "../../../../agent/mysqld/clients/connectionExhaustion";
-import {
-  TEST_MYSQL_ACCOUNTS,
-  LoopbackCluster,
-  connectAsApplication,
-  type LoopbackInstance,
-} from "../../../kit/process/cluster";
-import { queryOnNewConnection } from "../../../kit/process/query";
+import { LoopbackCluster, connectAsApplication, type LoopbackInstance } from "../../../kit/process/cluster";
 import { waitUntil } from "../../../kit/waits";
 import { createWriterTable } from "../../../kit/clients/loopbackWriters";
 import { findReplica, startRelaxedCluster } from "../../../kit/loopback/steps";
-import { getSocketLogin } from "../../../kit/loopback/sessions";
+import { queryAsRoot } from "../../../kit/loopback/sessions";
 
 const MAX_CONNECTIONS = 40;
 let cluster: LoopbackCluster;
@@ -32,9 +26,6 @@ afterAll(async () => {
   for (const connection of connections) connection.destroy();
   await cluster.close();
 });
-
-const queryAsRoot = (sql: string) =>
-  queryOnNewConnection(getSocketLogin(primary, TEST_MYSQL_ACCOUNTS.root), sql);
 
 test("the application gets exactly max_connections connections, even just after a promotion", async () => {
   for (let n = 0; n < MAX_CONNECTIONS; n += 1)
@@ -59,19 +50,21 @@ test("the status reports that the primary is writable but connections are exhaus
 });
 
 test("root can log in and kill application sessions, but not operator-managed ones", async () => {
-  const rows = await queryAsRoot("SHOW PROCESSLIST");
+  const rows = await queryAsRoot(primary, "SHOW PROCESSLIST");
   const [one] = rows.filter(({ User }) => User === "app");
-  await queryAsRoot(`CALL porpoise.kill_connection(${String(one?.["Id"])})`);
+  await queryAsRoot(primary, `CALL porpoise.kill_connection(${String(one?.["Id"])})`);
   await waitUntil("a free connection", async () => {
     const connection = await connectAsApplication(primary.host, 5_000);
     connection.destroy();
     return true;
   });
   const replica = rows.find(({ User }) => User === "porpoise_repl");
-  await expect(queryAsRoot(`CALL porpoise.kill_connection(${String(replica?.["Id"])})`)).rejects.toThrow(
-    /Porpoise's own/,
+  await expect(
+    queryAsRoot(primary, `CALL porpoise.kill_connection(${String(replica?.["Id"])})`),
+  ).rejects.toThrow(/Porpoise's own/);
+  await expect(queryAsRoot(primary, "CALL porpoise.kill_query(4294967295)")).rejects.toThrow(
+    /no such connection/,
   );
-  await expect(queryAsRoot("CALL porpoise.kill_query(4294967295)")).rejects.toThrow(/no such connection/);
 });
 
 test("a restarted replica reconnects while connections are exhausted", async () => {

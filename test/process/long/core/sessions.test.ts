@@ -18,7 +18,6 @@ import {
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { sleep, waitUntil } from "../../../kit/waits";
 import { startRelaxedCluster } from "../../../kit/loopback/steps";
-import { connectAsSystem } from "../../../kit/loopback/sessions";
 
 const MAX_CONNECTIONS = 40;
 let cluster: LoopbackCluster;
@@ -178,7 +177,7 @@ describe.each(["raft", "group"])("topology %s", (topology) => {
 
   test("works when even the connection that MySQL reserves for administrators is in use", async () => {
     const victim = await open();
-    const connect = () => connectAsSystem(primary);
+    const connect = () => primary.connectAsAgent();
     const admin = await connect();
     connections.push(admin);
     // Ends the agent's session for diagnostics, which it would otherwise close only after an idle period.

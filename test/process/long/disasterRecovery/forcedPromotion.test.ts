@@ -12,7 +12,7 @@ import { advanceSiteRejoin } from "../../../../capabilities/failover/sites/rejoi
 import type { LoopbackInstance } from "../../../kit/process/cluster";
 import { TESTED_MYSQL_SERIES } from "../../../kit/process/mysqlPackage";
 import { waitUntil } from "../../../kit/waits";
-import { queryExecutedGtidText } from "../../../kit/process/checksums";
+import { waitForCatchUp, queryExecutedGtidText } from "../../../kit/process/checksums";
 import {
   CASCADING_ROW_CHANGES,
   ALL_TYPE_ROW_CHANGES,
@@ -52,13 +52,10 @@ async function readChecksums(instance: LoopbackInstance): Promise<string> {
 /** Compares checksums once every member of both sites has caught up with the writable site. */
 async function expectEqual(writer: TestSiteName): Promise<void> {
   const leader = await sites.leader(writer);
-  const [all, expected] = [parseGtidSet(await queryExecutedGtidText(leader)), await readChecksums(leader)];
-  for (const instance of [...clusters.a.instances, ...clusters.b.instances]) {
-    await waitUntil(`${instance.host} to catch up`, async () =>
-      containsGtidSet(parseGtidSet(await queryExecutedGtidText(instance)), all),
-    );
-    expect(await readChecksums(instance), instance.host).toBe(expected);
-  }
+  const expected = await readChecksums(leader);
+  const instances = [...clusters.a.instances, ...clusters.b.instances];
+  await waitForCatchUp(leader, instances);
+  for (const instance of instances) expect(await readChecksums(instance), instance.host).toBe(expected);
 }
 
 /** Simulates binary log expiry. */

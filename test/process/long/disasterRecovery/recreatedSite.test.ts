@@ -10,7 +10,6 @@ import { switchOverSites } from "../../../../capabilities/failover/sites/siteSwi
 import { waitUntil } from "../../../kit/waits";
 import { queryExecutedGtidText } from "../../../kit/process/checksums";
 import { SITE_CLUSTER_IDS, TwoSiteHarness, type TestSiteName } from "../../../kit/process/twoSites";
-import { connectAsSystem } from "../../../kit/loopback/sessions";
 
 const sites = new TwoSiteHarness(123);
 const { clusters } = sites;
@@ -49,7 +48,7 @@ test("a writer accepts clients again after read_only=ON has timed out in a switc
   const leader = await sites.leader("a");
   await clusters.a.putIntent({ site: sites.getSourceSettings("a") });
   // Closing does not disconnect the agents' account, so this lock holds it up as a large commit would.
-  const holder = await connectAsSystem(leader);
+  const holder = await leader.connectAsAgent();
   try {
     await holder.query("LOCK TABLES app.ids WRITE");
     await expect(sites.createSiteClient("a").order({ do: "close", forMs: 10_000 })).rejects.toThrow(
@@ -118,7 +117,7 @@ test("a switchover is refused when the replica has a GTID of the writer that the
   ).toBeUndefined();
   const [{ uuid }] = await (await sites.leader("b")).sql("SELECT @@server_uuid uuid");
   const gtid = `${String(uuid)}:1000000`;
-  const session = await connectAsSystem(replica);
+  const session = await replica.connectAsAgent();
   for (const statement of [`SET gtid_next='${gtid}'`, "BEGIN", "COMMIT"]) await session.query(statement);
   await session.end();
   const outcome = await switchOverSites(sites.createSiteClient("b"), {

@@ -7,10 +7,8 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { EmptyBinlogError, scanBinlogFile } from "../../../../agent/binlog/scan";
 import { formatGtidList } from "../../../../api/mysql/binlog";
-import { containsGtidSet, parseGtidSet } from "../../../../api/mysql/gtid";
 import { KeyringManager } from "../../../../lib/keyring/manager";
-import { waitUntil } from "../../../kit/waits";
-import { readStableChecksums } from "../../../kit/process/checksums";
+import { waitForCatchUp, readStableChecksums } from "../../../kit/process/checksums";
 import { MYSQLD_BOOT_TIMEOUT_MS, MysqldLab, LAB_SECRETS } from "../../../kit/lab/mysqldLab";
 import { startSemiSyncPair, startBlockedCommits, type SemiSyncPair } from "../../../kit/lab/semiSyncPair";
 import { promoteAlone } from "../../../kit/lab/firstTerm";
@@ -59,9 +57,7 @@ test("a new pod rewinds an encrypted binary log, keeps the discarded part encryp
 
   const leaderUuid = await replica.uuid();
   await leader.run(2, { ...followAction, leader: replica.id, leaderUuid, electedSet });
-  const expected = parseGtidSet(await replica.executedGtids());
-  const hasAll = async () => containsGtidSet(parseGtidSet(await leader.executedGtids()), expected);
-  await waitUntil("the former primary to catch up", hasAll);
+  await waitForCatchUp(replica, [leader]);
   expect(await leader.sql("SELECT id FROM app.t ORDER BY id")).toEqual([{ id: 100 }, { id: 200 }]);
   const [one, other] = await readStableChecksums([leader, replica]);
   expect(one).toEqual(other);

@@ -15,7 +15,6 @@ import {
   SELECT_STARTUP_RESULTS,
 } from "../../../kit/lab/startupFixture";
 import { findFilesContainingText } from "../../../kit/backup/plainTextSearch";
-import { connectAsSystem } from "../../../kit/loopback/sessions";
 
 const KEY = "a key that is long enough";
 const limitMs = 120_000;
@@ -39,7 +38,7 @@ test.each([
   const primary = await cluster.waitForPrimary({ limitMs });
   await cluster.putIntent({ initialised: true });
   await waitUntil("the accounts", async () => !(await primary.status()).accountsDue);
-  const session = await connectAsSystem(primary);
+  const session = await primary.connectAsAgent();
   for (const statement of STARTUP_FIXTURE_STATEMENTS) await session.query(statement);
   await session.end();
   const instance = cluster.instances.find((one) => one !== primary) ?? primary;

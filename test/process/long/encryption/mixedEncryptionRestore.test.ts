@@ -27,7 +27,7 @@ import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
 import { declareRestoreAccount } from "../../../kit/backup/restoreLogin";
 import { findFilesContainingText } from "../../../kit/backup/plainTextSearch";
 import { initialiseCluster, openPrimaryService, startRelaxedCluster } from "../../../kit/loopback/steps";
-import { runAsSystem } from "../../../kit/loopback/sessions";
+import { runAsAgent } from "../../../kit/loopback/sessions";
 
 const KEY = "a key that nobody guesses";
 const LONG_MS = 300_000;
@@ -49,7 +49,7 @@ async function open(subnet: number, overrides: LoopbackClusterOptions): Promise<
 
 /** Runs statements as the system account. */
 const run = async (cluster: LoopbackCluster, ...statements: readonly string[]) =>
-  runAsSystem(await cluster.waitForPrimary(), ...statements);
+  runAsAgent(await cluster.waitForPrimary(), ...statements);
 
 beforeAll(async () => {
   clients = await resolveMysqlClientCommands();

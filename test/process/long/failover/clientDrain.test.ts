@@ -1,5 +1,5 @@
 /** Tests how real members drain their clients before a restart or a switchover. */
-import { createConnection, type Connection } from "mysql2/promise";
+import type { Connection } from "mysql2/promise";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { mayStoredObjectsReadInsertIds } from "../../../../agent/routing/drain/insertIds";
 import { readEndpointSliceFile } from "../../../../agent/routing/publish";
@@ -11,6 +11,7 @@ import { requestSwitchover } from "../../../kit/process/switchover";
 import { waitUntil } from "../../../kit/waits";
 import { PROXY_TEST_TIMEOUT_MS, waitForWritableCluster } from "../../../kit/proxy/scenarios";
 import { startRelaxedCluster } from "../../../kit/loopback/steps";
+import { openConnection } from "../../../kit/process/query";
 
 const SUBNET = 179;
 const INSERT = "INSERT INTO orders () VALUES ()";
@@ -114,8 +115,7 @@ describe.runIf(PROXYSQL_BINARY_PATH !== undefined)(
       const pod = await startProxysqlPod(processes, cluster, { host });
       await pod.writeAccounts([{ name: user, passwords: [password] }]);
       await waitForProxysqlReady(pod);
-      const client = await createConnection({ host, port: PROXY_PORTS.write, user, password, database });
-      client.on("error", () => undefined);
+      const client = await openConnection({ host, port: PROXY_PORTS.write, user, password, database });
       await client.query(INSERT);
       return client;
     }

@@ -3,7 +3,7 @@ import { expect, onTestFinished } from "vitest";
 import type { LoopbackCluster, LoopbackInstance } from "../../../kit/process/cluster";
 import { sleep, waitUntil } from "../../../kit/waits";
 import { startGroupCluster, testInNamespace } from "../../../kit/process/groupCluster";
-import { connectAsSystem, runAsApplication } from "../../../kit/loopback/sessions";
+import { runAsApplication } from "../../../kit/loopback/sessions";
 
 const POLL = { timeout: 30_000, interval: 250 };
 /** This is longer than a former primary stays closed after the primary Service has stopped naming it. */
@@ -118,7 +118,7 @@ testInNamespace("a group's former primary rejects clients throughout a slow fail
   const { term } = await primary.status();
   // A promotion spares the agent's account, so its locks stand in for a backlog that takes long to apply.
   const locks = await Promise.all(
-    cluster.instances.filter((one) => one !== primary).map((replica) => connectAsSystem(replica)),
+    cluster.instances.filter((one) => one !== primary).map((replica) => replica.connectAsAgent()),
   );
   const unlock = (): void => locks.forEach((connection) => connection.destroy());
   onTestFinished(unlock);

@@ -5,7 +5,6 @@ import { LoopbackCluster, connectAsApplication, type LoopbackInstance } from "..
 import { sleep, waitUntil } from "../../../kit/waits";
 import { createWriterTable } from "../../../kit/clients/loopbackWriters";
 import { findReplica, startRelaxedCluster } from "../../../kit/loopback/steps";
-import { connectAsSystem } from "../../../kit/loopback/sessions";
 
 let cluster: LoopbackCluster;
 const releases: (() => void)[] = [];
@@ -32,7 +31,7 @@ const readInitConnect = async (member: LoopbackInstance) =>
 
 /** Holds a table lock that blocks `read_only`. Fencing does not disconnect the system account. */
 async function blockReadOnly(instance: LoopbackInstance): Promise<void> {
-  const holder = await connectAsSystem(instance);
+  const holder = await instance.connectAsAgent();
   releases.push(() => holder.destroy());
   await holder.query("LOCK TABLES porpoise.term WRITE");
 }

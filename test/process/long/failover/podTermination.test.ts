@@ -19,7 +19,6 @@ import {
 } from "../../../kit/clients/loopbackWriters";
 import { freezeProcess } from "../../../kit/faults/freeze";
 import { findReplica, startRelaxedCluster } from "../../../kit/loopback/steps";
-import { connectAsSystem } from "../../../kit/loopback/sessions";
 
 /** The shutdown timeout of a pod with the default grace period. */
 const DEFAULT_SHUTDOWN_LIMIT_MS = "115000";
@@ -186,8 +185,7 @@ test("SIGTERM to the agent alone restarts it while mysqld keeps running", async 
 
 test("a terminating primary starts flushing dirty pages only after the switchover", async () => {
   const primary = await waitForPrimary();
-  const connection = await connectAsSystem(primary);
-  connection.on("error", () => undefined);
+  const connection = await primary.connectAsAgent();
   const seen = new Set<string>();
   const watch = async (): Promise<never> => {
     for (;;) {

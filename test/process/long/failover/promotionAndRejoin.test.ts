@@ -12,7 +12,7 @@ import {
   overwriteWithZeros,
   decodeDiscardedBinlog,
 } from "../../../kit/faults/binaryLogs";
-import { readStableChecksums } from "../../../kit/process/checksums";
+import { waitForCatchUp, readStableChecksums } from "../../../kit/process/checksums";
 import { buildFollowAction, waitForBuiltInAccounts } from "../../../kit/lab/firstTerm";
 import {
   MYSQLD_BOOT_TIMEOUT_MS,
@@ -75,14 +75,6 @@ const describeElection = async (leader: LabMember, electedSet: GtidText): Promis
   clusterId: LAB_CLUSTER_ID,
   markers: "",
 });
-
-async function waitForCatchUp(leader: LabMember, followers: LabMember[]): Promise<void> {
-  const expected = parseGtidSet(await leader.executedGtids());
-  for (const follower of followers)
-    await waitUntil(`${follower.id} to catch up`, async () =>
-      containsGtidSet(parseGtidSet(await follower.executedGtids()), expected),
-    );
-}
 
 test("three empty members start fenced and without GTIDs", async () => {
   const boots = await Promise.all([a, b, c].map((member) => member.startMysqld(0)));

@@ -52,7 +52,7 @@ import {
   type BehaviourProbe,
 } from "../../../kit/migration/behaviourFixture";
 import { ExternalTestServer } from "../../../kit/migration/externalServer";
-import { getSocketLogin } from "../../../kit/loopback/sessions";
+import { getAgentLogin } from "../../../kit/process/podSetup";
 
 const PORTS = { source: 29_811, link: 29_812 };
 const LIMIT_MS = 400_000;
@@ -191,7 +191,7 @@ describe.each(ORIGINS)("a migration from %s", (origin) => {
     });
     link = startReplicationLinkProcess(cluster, PORTS.link, config);
     primary = await cluster.waitForPrimary({ limitMs: LIMIT_MS, ready: 1 });
-    clusterRoot = getSocketLogin(primary);
+    clusterRoot = getAgentLogin(primary.directory);
   }, 2 * LIMIT_MS);
 
   afterAll(async () => {

@@ -20,7 +20,8 @@ import { readStableChecksums } from "../../../kit/process/checksums";
 import { LoopbackCluster, connectAsApplication, type LoopbackInstance } from "../../../kit/process/cluster";
 import { waitUntil } from "../../../kit/waits";
 import { initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
-import { connectAsSystem } from "../../../kit/loopback/sessions";
+import { openConnection } from "../../../kit/process/query";
+import { getAgentLogin } from "../../../kit/process/podSetup";
 
 let cluster: LoopbackCluster;
 let primary: LoopbackInstance;
@@ -43,7 +44,7 @@ afterAll(async () => {
 
 /** Reads as the system account, because root and the application cannot see everything. */
 async function contents(database: string, readContents = readDatabaseContents): Promise<DatabaseContents> {
-  const connection = await connectAsSystem(primary, { database });
+  const connection = await openConnection({ ...getAgentLogin(primary.directory), database });
   return readContents(connection).finally(() => connection.destroy());
 }
 

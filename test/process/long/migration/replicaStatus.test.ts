@@ -13,7 +13,8 @@ import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { startReplicationLinkProcess } from "../../../kit/process/siteLink";
 import { sleep, waitUntil } from "../../../kit/waits";
 import { ExternalTestServer } from "../../../kit/migration/externalServer";
-import { getSocketLogin, runAndClose } from "../../../kit/loopback/sessions";
+import { runAndClose } from "../../../kit/loopback/sessions";
+import { getAgentLogin } from "../../../kit/process/podSetup";
 
 const PORTS = { source: 29_581, link: 29_582 };
 const LIMIT_MS = 180_000;
@@ -45,7 +46,7 @@ async function sampleStatus(): Promise<(SiteReplicationStatus | undefined)[]> {
 }
 
 const changeReplicaOnly = async (statement: string): Promise<void> =>
-  runAndClose(await connectToMysqld(getSocketLogin(primary)), ["SET sql_log_bin=0", statement]);
+  runAndClose(await connectToMysqld(getAgentLogin(primary.directory)), ["SET sql_log_bin=0", statement]);
 
 beforeAll(async () => {
   const site = { clusterId: EXTERNAL_SERVER_ID, host: "127.0.0.1", port: PORTS.link, begins: true };

@@ -26,7 +26,7 @@ import { queryOnNewConnection } from "../../../kit/process/query";
 import { startReplicationLinkProcess } from "../../../kit/process/siteLink";
 import { sleep, waitUntil } from "../../../kit/waits";
 import { ExternalTestServer } from "../../../kit/migration/externalServer";
-import { getSocketLogin } from "../../../kit/loopback/sessions";
+import { getAgentLogin } from "../../../kit/process/podSetup";
 
 const PORTS = { source: 29_732, link: 29_733 };
 const LIMIT_MS = 40_000;
@@ -137,7 +137,7 @@ describe.each(ORIGINS)("replication from %s", (origin) => {
     if (isPlain) {
       const anchor = formatGtidSet(buildAnchorGtidSet(await session.readBinlogEnd()));
       await queryOnNewConnection(
-        { ...getSocketLogin(primary), multipleStatements: true },
+        { ...getAgentLogin(primary.directory), multipleStatements: true },
         `SET gtid_next='${anchor}'; BEGIN; COMMIT`,
       );
     }

@@ -25,7 +25,8 @@ import { readDatabaseContents, type DatabaseContents } from "../../../kit/dumps/
 import { LAYOUT_NOTES, LAYOUT_TOOLS, readLayoutDump } from "../../../dumps/layouts";
 import { RECORDED_DUMPS_DIRECTORY } from "../../../kit/dumps/shop";
 import { startRelaxedCluster } from "../../../kit/loopback/steps";
-import { connectAsSystem } from "../../../kit/loopback/sessions";
+import { openConnection } from "../../../kit/process/query";
+import { getAgentLogin } from "../../../kit/process/podSetup";
 
 let directory: string;
 let clients: InitJobConfig["clients"];
@@ -124,7 +125,7 @@ test("loads SQL files in every supported encoding and makes the application thei
       "GRANT USAGE ON *.* TO `app`@`%`",
     ]);
     app.destroy();
-    const connection = await connectAsSystem(primary, { database: "shop" });
+    const connection = await openConnection({ ...getAgentLogin(primary.directory), database: "shop" });
     const recorded = readFileSync(join(RECORDED_DUMPS_DIRECTORY, "mariadb-11.8/contents.json"), "utf8");
     expect(await readDatabaseContents(connection)).toEqual(JSON.parse(recorded) as DatabaseContents);
     const [accounts] = await connection.query(

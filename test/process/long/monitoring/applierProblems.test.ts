@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { waitUntil } from "../../../kit/waits";
 import { findReplica, initialiseForWriters, startRelaxedCluster } from "../../../kit/loopback/steps";
-import { runAsSystem } from "../../../kit/loopback/sessions";
+import { runAsAgent } from "../../../kit/loopback/sessions";
 
 let cluster: LoopbackCluster;
 
@@ -18,7 +18,7 @@ afterAll(() => cluster.close());
 
 /** Runs a statement directly on a replica, bypassing the binary log and super_read_only. */
 const runUnlogged = (instance: LoopbackInstance, statement: string): Promise<void> =>
-  runAsSystem(
+  runAsAgent(
     instance,
     "SET sql_log_bin=0",
     "SET GLOBAL super_read_only=OFF",

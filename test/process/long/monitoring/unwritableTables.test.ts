@@ -8,7 +8,8 @@ import { LoopbackCluster } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { waitUntil } from "../../../kit/waits";
 import { initialiseCluster } from "../../../kit/loopback/steps";
-import { connectAsSystem } from "../../../kit/loopback/sessions";
+import { openConnection } from "../../../kit/process/query";
+import { getAgentLogin } from "../../../kit/process/podSetup";
 
 const buildChild = (reference: string): string =>
   `(id INT PRIMARY KEY, p INT, FOREIGN KEY (p) REFERENCES ${reference})`;
@@ -70,7 +71,7 @@ test("a group's primary reports the tables that return error 3098 in each mode",
       .sort();
   await expect.poll(readReport, { timeout: 30_000 }).toEqual({});
 
-  const session = await connectAsSystem(primary, { multipleStatements: true });
+  const session = await openConnection({ ...getAgentLogin(primary.directory), multipleStatements: true });
   onTestFinished(() => session.destroy());
   await session.query(`CREATE DATABASE lab; USE lab; CREATE VIEW a_view AS SELECT 1;
     SET sql_generate_invisible_primary_key=ON; CREATE TABLE invisible_key (id INT);

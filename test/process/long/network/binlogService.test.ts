@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
-import { createConnection, type ConnectionOptions } from "mysql2/promise";
+import type { ConnectionOptions } from "mysql2/promise";
 import { afterAll, beforeAll, beforeEach, expect, onTestFailed, onTestFinished, test } from "vitest";
 import { parseGtidSet } from "../../../../api/mysql/gtid";
 import { deriveLinkLogin } from "../../../../api/mysql/linkAccount";
@@ -26,6 +26,7 @@ import { freezeProcess } from "../../../kit/faults/freeze";
 import { framePackets } from "../../../../lib/mysqlProtocol/packets";
 import { getConnectionSocket } from "../../../../lib/mysqlProtocol/mysql2Client";
 import { initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
+import { openConnection } from "../../../kit/process/query";
 
 const CLIENT_ADDRESS = "127.0.173.200";
 const IDENTIFIED = `IDENTIFIED BY '${BINLOG_PASSWORD}'`;
@@ -68,8 +69,7 @@ const listReplicas = () => cluster.instances.filter((instance) => instance !== p
 
 async function logIn(user: string, options: ConnectionOptions = {}) {
   const ssl = { rejectUnauthorized: false };
-  const connection = await createConnection({ stream, user, password: BINLOG_PASSWORD, ssl, ...options });
-  return connection.on("error", () => undefined);
+  return openConnection({ stream, user, password: BINLOG_PASSWORD, ssl, ...options });
 }
 
 const tryLogin = (user: string, password = BINLOG_PASSWORD): Promise<string> =>

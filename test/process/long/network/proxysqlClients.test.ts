@@ -6,13 +6,7 @@ import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { connect as connectTcp } from "node:net";
 import { join } from "node:path";
-import {
-  createConnection,
-  type Connection,
-  type ConnectionOptions,
-  type ResultSetHeader,
-  type RowDataPacket,
-} from "mysql2/promise";
+import type { Connection, ConnectionOptions, ResultSetHeader, RowDataPacket } from "mysql2/promise";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { buildProxyPoolIntent } from "../../../../api/plan/proxyPool";
 import { PROXY_PORTS, type ProxyAccount } from "../../../../api/wire/proxy";
@@ -37,6 +31,7 @@ import { runHostCommand } from "../../../../scripts/lib/run";
 import { waitUntil } from "../../../kit/waits";
 import { PROXY_TEST_TIMEOUT_MS, waitForWritableCluster } from "../../../kit/proxy/scenarios";
 import { startRelaxedCluster } from "../../../kit/loopback/steps";
+import { openConnection } from "../../../kit/process/query";
 
 const SUBNET = 161;
 const WAIT_MS = 15_000;
@@ -69,7 +64,7 @@ async function startPod(options: PodOptions = {}): Promise<ProxysqlPod> {
 }
 
 async function connect({ host }: ProxysqlPod, options: ConnectionOptions = {}): Promise<Connection> {
-  const client = await createConnection({
+  const client = await openConnection({
     host,
     port: PROXY_PORTS.write,
     user,
@@ -77,7 +72,6 @@ async function connect({ host }: ProxysqlPod, options: ConnectionOptions = {}): 
     database,
     ...options,
   });
-  client.on("error", () => undefined);
   clients.push(client);
   return client;
 }

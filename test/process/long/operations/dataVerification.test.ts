@@ -6,7 +6,7 @@ import { LoopbackCluster, connectAsApplication, type LoopbackInstance } from "..
 import { waitUntil } from "../../../kit/waits";
 import { UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
 import { findReplica, initialiseForWriters, startRelaxedCluster } from "../../../kit/loopback/steps";
-import { runAsSystem } from "../../../kit/loopback/sessions";
+import { runAsAgent } from "../../../kit/loopback/sessions";
 
 const LIMIT_MS = 120_000;
 const TYPES = `n BIGINT, f FLOAT, d DOUBLE, m DECIMAL(20, 5), t TEXT, j JSON, b BLOB, e ENUM('x', 'y'), at TIMESTAMP(3) NULL,
@@ -42,7 +42,7 @@ afterAll(async () => {
 
 /** Runs the statements in one session, so that they can disable binary logging. */
 const runInOneSession = (instance: LoopbackInstance, statements: readonly string[]) =>
-  runAsSystem(instance, ...statements);
+  runAsAgent(instance, ...statements);
 
 async function verifyData(id: string): Promise<DataVerificationReport> {
   let report: DataVerificationReport | undefined;

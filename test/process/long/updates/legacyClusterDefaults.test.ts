@@ -6,8 +6,9 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { connectToMysqld } from "../../../../agent/mysqld/connections/connect";
 import { LoopbackCluster, connectAsApplication, type LoopbackInstance } from "../../../kit/process/cluster";
 import { waitUntil } from "../../../kit/waits";
-import { getSocketLogin, runAndClose } from "../../../kit/loopback/sessions";
+import { runAndClose } from "../../../kit/loopback/sessions";
 import { initialiseForWriters, startRelaxedCluster } from "../../../kit/loopback/steps";
+import { getAgentLogin } from "../../../kit/process/podSetup";
 
 /** Puts mysqld into the state that the earlier release left it in. */
 const RESET_TO_LEGACY_STATE = [
@@ -24,7 +25,7 @@ const RESET_TO_LEGACY_STATE = [
 ];
 
 const runStatements = async (instance: LoopbackInstance, statements: readonly string[]): Promise<void> =>
-  runAndClose(await connectToMysqld(getSocketLogin(instance)), statements);
+  runAndClose(await connectToMysqld(getAgentLogin(instance.directory)), statements);
 
 let cluster: LoopbackCluster;
 beforeAll(async () => {
