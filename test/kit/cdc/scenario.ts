@@ -3,6 +3,7 @@ import type { Connection, RowDataPacket } from "mysql2/promise";
 import { expect } from "vitest";
 import { awaitWithTimeout, sleep, waitFor } from "../waits";
 import type { Consumer, ConsumerHost, Item } from "./consumers";
+import { WriteLoop } from "../clients/writeLoop";
 
 const WRITERS = 4;
 const WRITE_PAUSE_MS = 150;
@@ -33,8 +34,7 @@ export async function runCdcScenario(
   const python = host.startPython("python", await readExecutedGtids(connect));
   const initial = Array.from({ length: INITIAL_ROWS }, (_, at) => `('initial-${at}', 0)`);
   await query(connect, `REPLACE INTO items VALUES ${initial.join()}`);
-  const stop = new AbortController();
-  const writers = Array.from({ length: WRITERS }, (_, writer) => write(connect, writer, stop.signal));
+  const writers = startWriters(connect);
   try {
     const consumers = [python, host.startDebezium(), await host.startReplica()];
     await waitUntilCurrent(connect, consumers, "start");
@@ -50,8 +50,8 @@ export async function runCdcScenario(
       if (failover.discardsTransactions)
         expect.soft(discarded, `the control in failover ${at + 1}`).toBeGreaterThan(0);
     }
-    stop.abort();
-    const acknowledged = (await Promise.all(writers)).flat();
+    await writers.stop();
+    const acknowledged = writers.acknowledged.map(({ keptRow }) => keptRow);
     await waitUntilCurrent(connect, consumers, "end");
     const items = await readItems(connect);
     expect(
@@ -68,7 +68,7 @@ export async function runCdcScenario(
     expect(host.snapshotRows, "Debezium takes no second snapshot").toBe(snapshotRows);
     console.log(`compared ${items.length} rows after ${acknowledged.length} acknowledged transactions`);
   } finally {
-    stop.abort();
+    void writers.stop();
   }
 }
 
@@ -93,31 +93,27 @@ async function runFailover(
   return subtract(received, listKept(await readItems(connect))).length;
 }
 
-/** Each transaction inserts, updates and deletes. Returns the permanent rows that were acknowledged. */
-async function write(connect: Connect, writer: number, signal: AbortSignal): Promise<string[]> {
-  const acknowledged: string[] = [];
-  let connection: Connection | undefined;
-  for (let count = 1; count < MAX_TRANSACTIONS_PER_WRITER && !signal.aborted; count += 1) {
-    const [id, previous] = [`${writer}-${count}`, `${writer}-${count - 1}`];
-    const statements = [
-      "BEGIN",
-      `INSERT INTO items VALUES ('kept-${id}', 0), ('temporary-${id}', 0)`,
-      `UPDATE items SET revision = revision + 1 WHERE id IN ('kept-${previous}', 'initial-${writer}')`,
-      `DELETE FROM items WHERE id = 'temporary-${previous}'`,
-      "COMMIT",
-    ];
-    try {
-      connection ??= await connect();
+/** Each transaction inserts, updates and deletes, and leaves one permanent row. */
+function startWriters(connect: Connect): WriteLoop<Connection, { readonly keptRow: string }> {
+  const writers = new WriteLoop({
+    writers: WRITERS,
+    connect: () => connect(),
+    async write(connection, { writer, seq }): Promise<{ readonly keptRow: string }> {
+      if (seq >= MAX_TRANSACTIONS_PER_WRITER) void writers.stop();
+      const [id, previous] = [`${writer}-${seq}`, `${writer}-${seq - 1}`];
+      const statements = [
+        "BEGIN",
+        `INSERT INTO items VALUES ('kept-${id}', 0), ('temporary-${id}', 0)`,
+        `UPDATE items SET revision = revision + 1 WHERE id IN ('kept-${previous}', 'initial-${writer}')`,
+        `DELETE FROM items WHERE id = 'temporary-${previous}'`,
+        "COMMIT",
+      ];
       for (const sql of statements) await awaitWithTimeout(15_000, connection.query(sql));
-      acknowledged.push(`kept-${id}`);
-    } catch {
-      connection?.destroy();
-      connection = undefined;
-    }
-    await sleep(WRITE_PAUSE_MS);
-  }
-  connection?.destroy();
-  return acknowledged;
+      return { keptRow: `kept-${id}` };
+    },
+    getPauseMs: () => WRITE_PAUSE_MS,
+  });
+  return writers;
 }
 
 async function waitUntilCurrent(

@@ -40,6 +40,7 @@ import { readDatabaseContents } from "../dumps/contents";
 import { SHOP_FIXTURE_STATEMENTS } from "../dumps/shop";
 import { CASCADING_ROW_CHANGES, ALL_TYPE_ROW_CHANGES, CREATE_ALL_TYPE_TABLES } from "./columnTypeFixture";
 import { ExternalTestServer } from "./externalServer";
+import { WriteLoop } from "../clients/writeLoop";
 
 const PORTS = { outside: 29_571, link: 29_572 };
 const LIMIT_MS = 120_000;
@@ -106,9 +107,8 @@ export function defineOnlineMigrationTests(origin: string): void {
   let source: ExternalLinkSource;
   let cluster: LoopbackCluster | undefined;
   let link: BackupJobProcess | undefined;
-  let writing: Promise<unknown> | undefined;
-  let isWriting = true;
-  const acks: { id: string; at: number; isOnCluster: boolean }[] = [];
+  let writers: WriteLoop<Connection, { readonly id: string; readonly isOnCluster: boolean }> | undefined;
+  let acks: NonNullable<typeof writers>["acknowledged"] = [];
 
   async function copy(overrides: Partial<ExternalServerConfig> = {}): Promise<string | undefined> {
     const config: MigrationJobConfig = {
@@ -147,20 +147,22 @@ export function defineOnlineMigrationTests(origin: string): void {
   }
 
   /** Simulates an application that knows both addresses and switches after each error. */
-  async function write(label: string): Promise<void> {
-    let connection: Connection | undefined;
-    for (let [count, isOnCluster] = [0, false]; isWriting; count++, await sleep(PAUSE_MS)) {
-      const id = `${label}-${count}`;
-      try {
-        connection ??= await (isOnCluster ? connectAsApplication("127.0.66.1") : external.connect("clerk"));
+  function startWriters(): void {
+    const isOnCluster = [false, false];
+    writers = new WriteLoop({
+      writers: isOnCluster.length,
+      connect(writer, earlierConnections) {
+        isOnCluster[writer] = earlierConnections % 2 === 1;
+        return isOnCluster[writer] ? connectAsApplication("127.0.66.1") : external.connect("clerk");
+      },
+      async write(connection, { writer, seq }) {
+        const id = `${writer}-${seq}`;
         await connection.query("INSERT INTO app.ids VALUES (?)", [id]);
-        acks.push({ id, at: performance.now(), isOnCluster });
-      } catch {
-        connection?.destroy();
-        [connection, isOnCluster] = [undefined, !isOnCluster];
-      }
-    }
-    connection?.destroy();
+        return { id, isOnCluster: isOnCluster[writer] === true };
+      },
+      getPauseMs: () => PAUSE_MS,
+    });
+    acks = writers.acknowledged;
   }
 
   beforeAll(async () => {
@@ -208,8 +210,7 @@ export function defineOnlineMigrationTests(origin: string): void {
   }, 600_000);
 
   afterAll(async () => {
-    isWriting = false;
-    await writing;
+    await writers?.stop();
     link?.child.kill("SIGKILL");
     await cluster?.close();
     await external.close();
@@ -234,7 +235,7 @@ export function defineOnlineMigrationTests(origin: string): void {
   test("copies under write load and keeps replicating through DDL, DML and a crash of the target's mysqld", async () => {
     // With RELOAD the copy takes a global read lock. Without it, as on a managed service, it locks tables.
     if (series === "5.7") await external.run(["GRANT RELOAD ON *.* TO mover"]);
-    writing = Promise.all(["a", "b"].map(write));
+    startWriters();
     await waitUntil("the first writes", () => acks.length > 10);
     expect(await copy()).toBeUndefined();
     const site = {
@@ -366,11 +367,10 @@ export function defineOnlineMigrationTests(origin: string): void {
     expect(acks.filter(({ isOnCluster }) => isOnCluster)).toEqual([]);
     await external.run([setReadOnly]);
     await waitUntil("writes on the cluster", () => acks.filter(({ isOnCluster }) => isOnCluster).length > 10);
-    isWriting = false;
-    await writing;
+    await writers?.stop();
     const gapMs =
-      (acks.find(({ isOnCluster }) => isOnCluster)?.at ?? 0) -
-      (acks.filter(({ isOnCluster }) => !isOnCluster).at(-1)?.at ?? 0);
+      (acks.find(({ isOnCluster }) => isOnCluster)?.finishedAtMs ?? 0) -
+      (acks.filter(({ isOnCluster }) => !isOnCluster).at(-1)?.finishedAtMs ?? 0);
     console.log(`from ${origin}: ${acks.length} rows written, ${Math.round(gapMs)} ms of downtime`);
 
     const app = await (await waitForPrimary()).connect();
