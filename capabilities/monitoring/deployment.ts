@@ -5,7 +5,7 @@
  */
 import type { V1Deployment, V1ResourceRequirements } from "@kubernetes/client-node";
 import { selectExporterCollectors } from "../../api/kinds/collectors";
-import { ANNOTATION, buildClusterLabels, LABEL } from "../../api/kinds/labels";
+import { ANNOTATION, buildClusterLabels } from "../../api/kinds/labels";
 import { listDeclaredMembers } from "../../api/kinds/members";
 import { buildInstanceHostname, resourceNames } from "../../api/kinds/names";
 import { MYSQL_ADMIN_PORT, AGENT_HEALTH_PORT, MYSQL_PORT } from "../../api/wire/agent";
@@ -17,7 +17,7 @@ import {
   METRICS_PORT,
   type MetricsConfig,
 } from "../../api/wire/metrics";
-import { buildClusterOwnerReference, type TypedKubeObject } from "../../lib/kube/objects";
+import type { TypedKubeObject } from "../../lib/kube/objects";
 import type { DefaultedCluster } from "../core/cluster/cluster";
 import {
   buildPodTemplate,
@@ -27,7 +27,7 @@ import {
 import { resolveContainerResources } from "../core/cluster/pods/resources";
 import { SECRET_FILE_MODE } from "../core/cluster/pods/security";
 import {
-  buildAnnotationVolumeItem,
+  mountJobConfig,
   mountReadOnly,
   buildSecretVolume,
   mountWritable,
@@ -36,6 +36,8 @@ import {
 import type { ControllerSettings } from "../core/cluster/settings";
 import { getMonitoringSecretName } from "./account";
 import { buildExporterArguments, type MonitoringSpec } from "./exporter";
+import { buildClusterDeployment } from "../core/cluster/pods/deployment";
+import { buildServerInvocation } from "../core/cluster/pods/bundleDelivery";
 
 export type Deployment = TypedKubeObject<V1Deployment>;
 
@@ -116,55 +118,37 @@ export function buildExporterDeployment(
   settings: ControllerSettings,
 ): Deployment {
   const { cluster, monitoring } = input;
-  const { name: clusterName, namespace } = cluster.metadata;
+  const { name: clusterName } = cluster.metadata;
   const labels = buildClusterLabels(clusterName, EXPORTER_COMPONENT);
   const { tolerations = [] } = cluster.spec.pod;
-  return {
-    apiVersion: "apps/v1",
-    kind: "Deployment",
-    metadata: {
-      name: resourceNames.exporter(clusterName),
-      namespace,
-      labels,
-      ownerReferences: [buildClusterOwnerReference(cluster)],
-    },
-    spec: {
-      replicas: input.isReady ? 1 : 0,
-      revisionHistoryLimit: 0,
-      // The old pod stays until the new one is ready, so an image that cannot be pulled does not interrupt
-      // metrics.
-      strategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },
-      selector: { matchLabels: { [LABEL.cluster]: clusterName, [LABEL.component]: EXPORTER_COMPONENT } },
-      template: buildPodTemplate({
-        settings,
-        metadata: { labels, annotations: buildPodAnnotations(input) },
-        definition: {
-          cluster,
-          options: { tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS] },
-          serviceAccount: { automountServiceAccountToken: false },
-          graceSeconds: GRACE_SECONDS,
-          container: {
-            name: "metrics",
-            imageComponent: "porpoise",
-            invocation: {
-              bundle: "metrics.js",
-              nodeOptions: ["--max-semi-space-size=1"],
-              args: [`${METRICS_PATHS.config}/config.json`],
-              files: ["node", "metrics.js"],
-            },
-            env: [],
-            resources: METRICS_SERVER_RESOURCES,
-            ports: [{ name: METRICS_PORT_NAME, containerPort: METRICS_PORT, protocol: "TCP" }],
-            probes: {
-              readinessProbe: { httpGet: { path: "/healthz", port: METRICS_PORT }, periodSeconds: 5 },
-            },
-            volumes: buildVolumes(input),
+  return buildClusterDeployment(cluster, {
+    name: resourceNames.exporter(clusterName),
+    component: EXPORTER_COMPONENT,
+    replicas: input.isReady ? 1 : 0,
+    template: buildPodTemplate({
+      settings,
+      metadata: { labels, annotations: buildPodAnnotations(input) },
+      definition: {
+        cluster,
+        options: { tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS] },
+        serviceAccount: { automountServiceAccountToken: false },
+        graceSeconds: GRACE_SECONDS,
+        container: {
+          name: "metrics",
+          imageComponent: "porpoise",
+          invocation: buildServerInvocation("metrics.js", [`${METRICS_PATHS.config}/config.json`]),
+          env: [],
+          resources: METRICS_SERVER_RESOURCES,
+          ports: [{ name: METRICS_PORT_NAME, containerPort: METRICS_PORT, protocol: "TCP" }],
+          probes: {
+            readinessProbe: { httpGet: { path: "/healthz", port: METRICS_PORT }, periodSeconds: 5 },
           },
-          ...(isExporterEnabled(monitoring) && { sidecars: [buildExporterContainer(input, settings)] }),
+          volumes: buildVolumes(input),
         },
-      }),
-    },
-  };
+        ...(isExporterEnabled(monitoring) && { sidecars: [buildExporterContainer(input, settings)] }),
+      },
+    }),
+  });
 }
 
 function buildPodAnnotations(input: ExporterDeploymentInput): Record<string, string> {
@@ -179,14 +163,12 @@ function buildPodAnnotations(input: ExporterDeploymentInput): Record<string, str
   };
 }
 
-const CONFIG_ITEM = buildAnnotationVolumeItem("config.json", ANNOTATION.job);
-
 function buildVolumes({ cluster, monitoring }: ExporterDeploymentInput): readonly PodVolumes[] {
   const { name: clusterName } = cluster.metadata;
   const login = ["username", "password"];
   const { queriesFrom = [] } = monitoring;
   return [
-    mountReadOnly({ name: "config", downwardAPI: { items: [CONFIG_ITEM] } }, METRICS_PATHS.config),
+    mountJobConfig(METRICS_PATHS.config),
     mountReadOnly(
       buildSecretVolume("agent-tls", resourceNames.agentSecret(clusterName), ["ca.crt"]),
       METRICS_PATHS.tls,

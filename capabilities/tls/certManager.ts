@@ -4,15 +4,15 @@
  */
 import { splitSubjectAltNames, listServerCertificateNames } from "./names";
 import { getErrorMessage } from "../../utils/errorMessage";
-import { buildClusterLabels } from "../../api/kinds/labels";
 import { resourceNames } from "../../api/kinds/names";
 import { parseDurationMs } from "../../api/kinds/duration";
 import { ObjectApplyError } from "../../lib/kube/apply";
 import { isUnknownKindError, isForbiddenError } from "../../lib/kube/errors";
 import { deleteIfOwnedByCluster } from "../../lib/kube/foreign";
-import { buildClusterOwnerReference, toObjectRef, type KubeObject } from "../../lib/kube/objects";
+import { toObjectRef, type KubeObject } from "../../lib/kube/objects";
 import type { ReconcileContext } from "../core/reconciler/context";
 import type { ObservedClusterState } from "../core/reconciler/observed";
+import { buildOwnedMetadata } from "../core/cluster/metadata";
 
 /** A cert-manager Certificate, or the CertificateRequest that cert-manager creates for each attempt. */
 export interface CertManagerResource extends KubeObject {
@@ -58,12 +58,7 @@ export function buildCertManagerCertificate({
   return {
     apiVersion: "cert-manager.io/v1",
     kind: "Certificate",
-    metadata: {
-      name: resourceNames.issued(name),
-      namespace,
-      labels: buildClusterLabels(name, "certificate"),
-      ownerReferences: [buildClusterOwnerReference(cluster)],
-    },
+    metadata: buildOwnedMetadata(cluster, resourceNames.issued(name), "certificate"),
     spec: {
       secretName: resourceNames.issued(name),
       issuerRef: {

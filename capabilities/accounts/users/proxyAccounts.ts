@@ -4,13 +4,13 @@
  * password stays there for as long as MySQL accepts it.
  */
 import { PROXY_ACCOUNTS_FILE, type ProxyAccount } from "../../../api/wire/proxy";
-import { buildClusterLabels, LABEL } from "../../../api/kinds/labels";
+import { LABEL } from "../../../api/kinds/labels";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { getAccountName } from "../../../api/kinds/mysqluser";
 import { resourceNames } from "../../../api/kinds/names";
 import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
 import type { ControllerLogger } from "../../../lib/kube/log";
-import { buildClusterOwnerReference, type Secret } from "../../../lib/kube/objects";
+import type { Secret } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";
 import { shouldExistInMysql } from "./desiredAccounts";
 import type { UserResource } from "./resources";
@@ -21,6 +21,7 @@ import {
   type PasswordRecord,
 } from "./passwords";
 import { PASSWORD_HASHES_KEY, NEXT_PASSWORD_KEY, type UserSecretsResult } from "./secrets";
+import { buildOwnedMetadata } from "../../core/cluster/metadata";
 
 /** Kubernetes updates a mounted Secret within 90 s, so after this delay every proxy knows a new password. */
 export const PROXY_PASSWORD_PROPAGATION_MS = 150_000;
@@ -150,16 +151,11 @@ function readStoredAccounts(stored: Secret | undefined): readonly StoredProxyAcc
 }
 
 function buildAccountsSecret(cluster: MySQLCluster, text: string): Secret {
-  const { name, namespace = "" } = cluster.metadata;
+  const { name } = cluster.metadata;
   return {
     apiVersion: "v1",
     kind: "Secret",
-    metadata: {
-      name: resourceNames.proxy(name),
-      namespace,
-      labels: buildClusterLabels(name, "proxy"),
-      ownerReferences: [buildClusterOwnerReference(cluster)],
-    },
+    metadata: buildOwnedMetadata(cluster, resourceNames.proxy(name), "proxy"),
     type: "Opaque",
     data: { [PROXY_ACCOUNTS_FILE]: Buffer.from(text).toString("base64") },
   };

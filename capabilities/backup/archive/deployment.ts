@@ -4,7 +4,7 @@ import { MYSQL_ADMIN_PORT, MYSQL_PORT } from "../../../api/wire/agent";
 import type { ArchiverConfig } from "../../../api/wire/archive";
 import type { ArchiveSettings } from "../../../api/kinds/archiveSettings";
 import { getBackupFolder } from "../../../api/kinds/backupFolder";
-import { buildClusterLabels, LABEL } from "../../../api/kinds/labels";
+import { buildClusterLabels } from "../../../api/kinds/labels";
 import { buildInstanceHostname, resourceNames } from "../../../api/kinds/names";
 import { getServiceMysqlPort } from "../../../api/plan/services";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
@@ -24,7 +24,9 @@ import {
 } from "../jobs/jobs";
 import { buildStoreConfig, type ResolvedBackupStore } from "../jobs/stores";
 import { addStoreVolumeAffinity } from "../jobs/sameNode";
-import { buildClusterOwnerReference, type TypedKubeObject, type KubeObject } from "../../../lib/kube/objects";
+import type { TypedKubeObject, KubeObject } from "../../../lib/kube/objects";
+import { buildClusterDeployment } from "../../core/cluster/pods/deployment";
+import { buildPodPatchRbac } from "../jobs/launch";
 
 export type Deployment = TypedKubeObject<V1Deployment>;
 
@@ -112,46 +114,36 @@ export function buildArchiverDeployment(
   settings: ControllerSettings,
 ): Deployment {
   const { cluster, resolvedStore } = input;
-  const { name: clusterName, namespace } = cluster.metadata;
+  const { name: clusterName } = cluster.metadata;
   const command = buildArchiverCommand(input);
   const secrets = [...mountReplicationCredentials(clusterName), ...mountBackupEncryptionKey(cluster)];
   const { labels, annotations } = buildBackupPodMetadata(command);
   const { tolerations = [] } = cluster.spec.pod;
-  return {
-    apiVersion: "apps/v1",
-    kind: "Deployment",
-    metadata: {
-      name: resourceNames.archive(clusterName),
-      namespace,
-      labels: command.labels,
-      ownerReferences: [buildClusterOwnerReference(cluster)],
-    },
-    spec: {
-      replicas: input.isScaledDown === true ? 0 : 1,
-      revisionHistoryLimit: 0,
-      // Two archivers would interfere with each other, and the store's volume may attach to only one node.
-      strategy: { type: "Recreate" },
-      selector: { matchLabels: { [LABEL.cluster]: clusterName, [LABEL.component]: ARCHIVER_COMPONENT } },
-      template: buildPodTemplate({
-        settings,
-        metadata: { labels, annotations: { ...annotations, ...SAFE_TO_EVICT } },
-        definition: {
-          cluster,
-          options: addKeyProvider(
-            { tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS] },
-            selectArchiverKeyProvider(cluster),
-          ),
-          serviceAccount: { serviceAccountName: getJobServiceAccountName(command) },
-          graceSeconds: GRACE_SECONDS,
-          container: buildStoreOnlyContainer(command, {
-            secrets,
-            folders: { scratch: BACKUP_POD_PATHS.scratch },
-          }),
-          ...addStoreVolumeAffinity(resolvedStore, undefined, cluster),
-        },
-      }),
-    },
-  };
+  return buildClusterDeployment(cluster, {
+    name: resourceNames.archive(clusterName),
+    component: ARCHIVER_COMPONENT,
+    replicas: input.isScaledDown === true ? 0 : 1,
+    // Two archivers would interfere with each other, and the store's volume may attach to only one node.
+    strategy: { type: "Recreate" },
+    template: buildPodTemplate({
+      settings,
+      metadata: { labels, annotations: { ...annotations, ...SAFE_TO_EVICT } },
+      definition: {
+        cluster,
+        options: addKeyProvider(
+          { tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS] },
+          selectArchiverKeyProvider(cluster),
+        ),
+        serviceAccount: { serviceAccountName: getJobServiceAccountName(command) },
+        graceSeconds: GRACE_SECONDS,
+        container: buildStoreOnlyContainer(command, {
+          secrets,
+          folders: { scratch: BACKUP_POD_PATHS.scratch },
+        }),
+        ...addStoreVolumeAffinity(resolvedStore, undefined, cluster),
+      },
+    }),
+  });
 }
 
 /** Builds a ServiceAccount that may annotate the archiver's own pods. The Deployment owns these objects. */
@@ -168,22 +160,10 @@ export function buildArchiverRbac(
     labels: command.labels,
     ownerReferences: [{ apiVersion: owner.apiVersion, kind: owner.kind, name, uid }],
   };
-  const group = "rbac.authorization.k8s.io";
-  const usesOwnAccount = getJobServiceAccountName(command) === command.name;
+  const accountName = getJobServiceAccountName(command);
   const account = { apiVersion: "v1", kind: "ServiceAccount", metadata };
-  const role = {
-    apiVersion: `${group}/v1`,
-    kind: "Role",
-    metadata,
-    rules: [{ apiGroups: [""], resources: ["pods"], resourceNames: pods, verbs: ["patch"] }],
-  };
-  const binding = {
-    apiVersion: `${group}/v1`,
-    kind: "RoleBinding",
-    metadata,
-    roleRef: { apiGroup: group, kind: "Role", name: command.name },
-    subjects: [{ kind: "ServiceAccount", name: getJobServiceAccountName(command), namespace }],
-  };
-  // A Role with empty resourceNames would apply to every pod.
-  return [...(usesOwnAccount ? [account] : []), ...(pods.length > 0 ? [role, binding] : [])];
+  return [
+    ...(accountName === command.name ? [account] : []),
+    ...buildPodPatchRbac(metadata, accountName, pods),
+  ];
 }

@@ -106,28 +106,34 @@ export async function grantProgressReporting(
   const pod = findPodOwnedByJob(job, pods);
   if (!pod) return;
   const { name, namespace } = input;
-  const metadata = { name, namespace, labels: LABELS };
+  const account = job.spec?.template.spec?.serviceAccountName ?? getJobServiceAccountName(input);
+  for (const object of buildPodPatchRbac({ name, namespace, labels: LABELS }, account, [pod.metadata.name]))
+    await kube.create(ownedBy(job, object));
+}
+
+/** Builds a Role and a RoleBinding with this metadata, which let the ServiceAccount patch only these pods. */
+export function buildPodPatchRbac(
+  metadata: KubeObject["metadata"],
+  account: string,
+  pods: readonly string[],
+): KubeObject[] {
+  // A Role with empty resourceNames would apply to every pod.
+  if (pods.length === 0) return [];
   const group = "rbac.authorization.k8s.io";
   const role = {
     apiVersion: `${group}/v1`,
     kind: "Role",
     metadata,
-    rules: [{ apiGroups: [""], resources: ["pods"], resourceNames: [pod.metadata.name], verbs: ["patch"] }],
+    rules: [{ apiGroups: [""], resources: ["pods"], resourceNames: pods, verbs: ["patch"] }],
   };
   const binding = {
     apiVersion: `${group}/v1`,
     kind: "RoleBinding",
     metadata,
-    roleRef: { apiGroup: group, kind: "Role", name },
-    subjects: [
-      {
-        kind: "ServiceAccount",
-        name: job.spec?.template.spec?.serviceAccountName ?? getJobServiceAccountName(input),
-        namespace,
-      },
-    ],
+    roleRef: { apiGroup: group, kind: "Role", name: metadata.name },
+    subjects: [{ kind: "ServiceAccount", name: account, namespace: metadata.namespace }],
   };
-  for (const object of [role, binding]) await kube.create(ownedBy(job, object));
+  return [role, binding];
 }
 
 const buildServiceAccount = ({ name, namespace }: LaunchInput): KubeObject => ({

@@ -4,7 +4,7 @@
  */
 import type { V1Deployment, V1ResourceRequirements, V1Service } from "@kubernetes/client-node";
 import { getBackupFolder } from "../../../api/kinds/backupFolder";
-import { ANNOTATION, buildClusterLabels, LABEL } from "../../../api/kinds/labels";
+import { buildClusterLabels, LABEL } from "../../../api/kinds/labels";
 import { resourceNames } from "../../../api/kinds/names";
 import {
   LINK_PORT,
@@ -13,7 +13,7 @@ import {
   type LinkListenerConfig,
 } from "../../../api/wire/link";
 import { POD_PATHS } from "../../../api/wire/paths";
-import { buildClusterOwnerReference, type TypedKubeObject } from "../../../lib/kube/objects";
+import type { TypedKubeObject } from "../../../lib/kube/objects";
 import {
   locateBackupEncryptionKey,
   mountBackupEncryptionKey,
@@ -25,7 +25,7 @@ import type { DefaultedCluster } from "../../core/cluster/cluster";
 import { addKeyProvider, selectKeyProvider } from "../../core/cluster/pods/keyProvider";
 import { buildPodTemplate, buildLostNodeTolerations } from "../../core/cluster/pods/pod";
 import {
-  buildAnnotationVolumeItem,
+  mountJobConfig,
   mountReadOnly,
   buildSecretVolume,
   mountWritable,
@@ -34,6 +34,9 @@ import {
 import type { ControllerSettings } from "../../core/cluster/settings";
 import type { ReconcileContext } from "../../core/reconciler/context";
 import { SOURCE_CREDENTIALS_PATH, type ResolvedSourceCluster } from "../../core/lookups/sourceCluster";
+import { buildClusterDeployment } from "../../core/cluster/pods/deployment";
+import { buildServerInvocation } from "../../core/cluster/pods/bundleDelivery";
+import { buildOwnedMetadata } from "../../core/cluster/metadata";
 
 export const LINK_COMPONENT_LABEL = "link";
 const GRACE_SECONDS = 5;
@@ -56,20 +59,11 @@ const LOST_NODE_TOLERATIONS = buildLostNodeTolerations(10);
 const ACCOUNT_SECRET_KEYS = ["repl-username", "repl-password"] as const;
 
 /** Gives the link an address that stays the same when its pod is replaced. */
-export function buildReplicationLinkService({
-  cluster,
-  name,
-  namespace,
-}: ReconcileContext): TypedKubeObject<V1Service> {
+export function buildReplicationLinkService({ cluster, name }: ReconcileContext): TypedKubeObject<V1Service> {
   return {
     apiVersion: "v1",
     kind: "Service",
-    metadata: {
-      name: resourceNames.link(name),
-      namespace,
-      labels: buildClusterLabels(name, LINK_COMPONENT_LABEL),
-      ownerReferences: [buildClusterOwnerReference(cluster)],
-    },
+    metadata: buildOwnedMetadata(cluster, resourceNames.link(name), LINK_COMPONENT_LABEL),
     spec: {
       type: "ClusterIP",
       selector: { [LABEL.cluster]: name, [LABEL.component]: LINK_COMPONENT_LABEL },
@@ -120,81 +114,56 @@ export function buildReplicationLinkDeployment(
   source: ReplicationLinkSource,
   settings: ControllerSettings,
 ): TypedKubeObject<V1Deployment> {
-  const { name: clusterName, namespace } = cluster.metadata;
+  const { name: clusterName } = cluster.metadata;
   const labels = buildClusterLabels(clusterName, LINK_COMPONENT_LABEL);
   const { store = { location: {} } } = source;
   const config = { ...source.config, ...LISTENER_CONFIG };
   const { tolerations = [] } = cluster.spec.pod;
   // Only the source's archive is encrypted.
   const provider = source.store && selectKeyProvider(cluster.spec, [cluster.spec.backup?.encryption]);
-  return {
-    apiVersion: "apps/v1",
-    kind: "Deployment",
-    metadata: {
-      name: resourceNames.link(clusterName),
-      namespace,
-      labels,
-      ownerReferences: [buildClusterOwnerReference(cluster)],
-    },
-    spec: {
-      replicas: 1,
-      revisionHistoryLimit: 0,
-      strategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },
-      selector: { matchLabels: { [LABEL.cluster]: clusterName, [LABEL.component]: LINK_COMPONENT_LABEL } },
-      template: buildPodTemplate({
-        settings,
-        metadata: buildBackupPodMetadata({
-          name: resourceNames.link(clusterName),
-          labels,
-          command: "link",
-          config,
-          store,
-        }),
-        definition: {
-          cluster,
-          options: addKeyProvider({ tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS] }, provider),
-          serviceAccount: {
-            serviceAccountName: store.location.serviceAccountName ?? provider?.serviceAccountName,
-            // A key provider logs in with the token.
-            automountServiceAccountToken: provider !== undefined,
-          },
-          ...addStoreVolumeAffinity(store),
-          graceSeconds: GRACE_SECONDS,
-          container: {
-            name: "link",
-            imageComponent: "porpoise",
-            invocation: {
-              bundle: "backup.js",
-              nodeOptions: ["--max-semi-space-size=1"],
-              args: ["link", `${PATHS.config}/config.json`],
-              files: ["node", "backup.js"],
-            },
-            env: [],
-            resources: RESOURCES,
-            ports: [{ name: "mysql", containerPort: LINK_PORT, protocol: "TCP" }],
-            probes: { readinessProbe: { tcpSocket: { port: LINK_PORT }, periodSeconds: 5 } },
-            volumes: [
-              mountReadOnly(
-                {
-                  name: "config",
-                  downwardAPI: { items: [buildAnnotationVolumeItem("config.json", ANNOTATION.job)] },
-                },
-                PATHS.config,
-              ),
-              ...source.volumes,
-              mountReadOnly(
-                buildSecretVolume("account", resourceNames.systemSecret(clusterName), ACCOUNT_SECRET_KEYS),
-                PATHS.account,
-              ),
-              mountReadOnly(
-                buildSecretVolume("agent-tls", resourceNames.agentSecret(clusterName)),
-                PATHS.tls,
-              ),
-              mountWritable({ name: "tmp", emptyDir: {} }, POD_PATHS.tmp),
-            ],
-          },
-        },
+  return buildClusterDeployment(cluster, {
+    name: resourceNames.link(clusterName),
+    component: LINK_COMPONENT_LABEL,
+    replicas: 1,
+    template: buildPodTemplate({
+      settings,
+      metadata: buildBackupPodMetadata({
+        name: resourceNames.link(clusterName),
+        labels,
+        command: "link",
+        config,
+        store,
       }),
-    },
-  };
+      definition: {
+        cluster,
+        options: addKeyProvider({ tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS] }, provider),
+        serviceAccount: {
+          serviceAccountName: store.location.serviceAccountName ?? provider?.serviceAccountName,
+          // A key provider logs in with the token.
+          automountServiceAccountToken: provider !== undefined,
+        },
+        ...addStoreVolumeAffinity(store),
+        graceSeconds: GRACE_SECONDS,
+        container: {
+          name: "link",
+          imageComponent: "porpoise",
+          invocation: buildServerInvocation("backup.js", ["link", `${PATHS.config}/config.json`]),
+          env: [],
+          resources: RESOURCES,
+          ports: [{ name: "mysql", containerPort: LINK_PORT, protocol: "TCP" }],
+          probes: { readinessProbe: { tcpSocket: { port: LINK_PORT }, periodSeconds: 5 } },
+          volumes: [
+            mountJobConfig(PATHS.config),
+            ...source.volumes,
+            mountReadOnly(
+              buildSecretVolume("account", resourceNames.systemSecret(clusterName), ACCOUNT_SECRET_KEYS),
+              PATHS.account,
+            ),
+            mountReadOnly(buildSecretVolume("agent-tls", resourceNames.agentSecret(clusterName)), PATHS.tls),
+            mountWritable({ name: "tmp", emptyDir: {} }, POD_PATHS.tmp),
+          ],
+        },
+      },
+    }),
+  });
 }

@@ -10,7 +10,7 @@ import {
   type BinlogGatewayConfig,
 } from "../../../api/wire/binlogGateway";
 import { POD_PATHS } from "../../../api/wire/paths";
-import { buildClusterOwnerReference, type TypedKubeObject } from "../../../lib/kube/objects";
+import type { TypedKubeObject } from "../../../lib/kube/objects";
 import { isStopRequested, type DefaultedCluster } from "../../core/cluster/cluster";
 import { buildDisruptionBudget, type DisruptionBudget } from "../../core/cluster/pods/disruptionBudget";
 import {
@@ -18,8 +18,11 @@ import {
   buildPodTemplate,
   type BundleContainerDefinition,
 } from "../../core/cluster/pods/pod";
-import { buildAnnotationVolumeItem, buildSecretVolume, mountReadOnly } from "../../core/cluster/pods/volumes";
+import { mountJobConfig, buildSecretVolume, mountReadOnly } from "../../core/cluster/pods/volumes";
 import type { ControllerSettings } from "../../core/cluster/settings";
+import { buildClusterDeployment } from "../../core/cluster/pods/deployment";
+import { buildServerInvocation } from "../../core/cluster/pods/bundleDelivery";
+import { buildOwnedMetadata } from "../../core/cluster/metadata";
 
 const DEFAULT_INSTANCES = 2;
 const GRACE_SECONDS = 5;
@@ -41,56 +44,41 @@ interface GatewayDeploymentInput {
 
 export function buildBinlogGatewayDeployment(input: GatewayDeploymentInput): TypedKubeObject<V1Deployment> {
   const { cluster, settings } = input;
-  const { name, namespace } = cluster.metadata;
+  const { name } = cluster.metadata;
   const labels = buildClusterLabels(name, BINLOG_GATEWAY_COMPONENT);
-  const selector = { matchLabels: buildBinlogGatewaySelector(name) };
   const spread = {
-    labelSelector: selector,
+    labelSelector: { matchLabels: buildBinlogGatewaySelector(name) },
     topologyKey: "kubernetes.io/hostname",
     maxSkew: 1,
     whenUnsatisfiable: "ScheduleAnyway",
   } as const;
   const { tolerations = [] } = cluster.spec.pod;
-  return {
-    apiVersion: "apps/v1",
-    kind: "Deployment",
-    metadata: {
-      name: resourceNames.binlog(name),
-      namespace,
-      labels,
-      ownerReferences: [buildClusterOwnerReference(cluster)],
-    },
-    spec: {
-      replicas: isStopRequested(cluster) ? 0 : (cluster.spec.services.binlog?.instances ?? DEFAULT_INSTANCES),
-      revisionHistoryLimit: 0,
-      strategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },
-      selector,
-      template: buildPodTemplate({
-        settings,
-        metadata: { labels, annotations: { [ANNOTATION.job]: JSON.stringify(buildConfig(input)) } },
-        definition: {
-          cluster,
-          options: {
-            tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS],
-            topologySpreadConstraints: [spread],
-          },
-          serviceAccount: { automountServiceAccountToken: false },
-          graceSeconds: GRACE_SECONDS,
-          container: buildContainer(name),
+  return buildClusterDeployment(cluster, {
+    name: resourceNames.binlog(name),
+    component: BINLOG_GATEWAY_COMPONENT,
+    replicas: isStopRequested(cluster) ? 0 : (cluster.spec.services.binlog?.instances ?? DEFAULT_INSTANCES),
+    template: buildPodTemplate({
+      settings,
+      metadata: { labels, annotations: { [ANNOTATION.job]: JSON.stringify(buildConfig(input)) } },
+      definition: {
+        cluster,
+        options: {
+          tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS],
+          topologySpreadConstraints: [spread],
         },
-      }),
-    },
-  };
+        serviceAccount: { automountServiceAccountToken: false },
+        graceSeconds: GRACE_SECONDS,
+        container: buildContainer(name),
+      },
+    }),
+  });
 }
 
 /** Lets a node drain evict one ready gateway pod at a time. */
 export function buildBinlogGatewayBudget(cluster: DefaultedCluster): DisruptionBudget {
   const { name } = cluster.metadata;
-  const metadata = {
-    name: resourceNames.binlog(name),
-    labels: buildClusterLabels(name, BINLOG_GATEWAY_COMPONENT),
-  };
-  return buildDisruptionBudget(cluster, metadata, {
+  const metadata = buildOwnedMetadata(cluster, resourceNames.binlog(name), BINLOG_GATEWAY_COMPONENT);
+  return buildDisruptionBudget(metadata, {
     maxUnavailable: 1,
     selector: { matchLabels: buildBinlogGatewaySelector(name) },
     unhealthyPodEvictionPolicy: "AlwaysAllow",
@@ -115,22 +103,14 @@ function buildConfig({ cluster, controlSource, internalUsers }: GatewayDeploymen
 const buildContainer = (clusterName: string): BundleContainerDefinition => ({
   name: "gateway",
   imageComponent: "porpoise",
-  invocation: {
-    bundle: "backup.js",
-    nodeOptions: ["--max-semi-space-size=1"],
-    args: ["binlog-gateway", `${PATHS.config}/config.json`],
-    files: ["node", "backup.js"],
-  },
+  invocation: buildServerInvocation("backup.js", ["binlog-gateway", `${PATHS.config}/config.json`]),
   env: [],
   resources: RESOURCES,
   ports: [{ name: "mysql", containerPort: MYSQL_PORT, protocol: "TCP" }],
   // A periodic probe would count as an aborted connection on the primary each time.
   probes: { startupProbe: { tcpSocket: { port: MYSQL_PORT }, periodSeconds: 2, failureThreshold: 60 } },
   volumes: [
-    mountReadOnly(
-      { name: "config", downwardAPI: { items: [buildAnnotationVolumeItem("config.json", ANNOTATION.job)] } },
-      PATHS.config,
-    ),
+    mountJobConfig(PATHS.config),
     mountReadOnly(buildSecretVolume("account", resourceNames.binlog(clusterName)), PATHS.account),
     mountReadOnly(buildSecretVolume("tls", resourceNames.tlsSecret(clusterName)), POD_PATHS.tls),
   ],

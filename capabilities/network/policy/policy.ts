@@ -10,12 +10,13 @@ import type {
 } from "@kubernetes/client-node";
 import { MYSQL_ADMIN_PORT, AGENT_PORT, AGENT_HEALTH_PORT, MYSQL_PORT } from "../../../api/wire/agent";
 import { buildBinlogGatewaySelector } from "../../../api/wire/binlogGateway";
-import { buildClusterLabels, LABEL, MANAGER_NAME } from "../../../api/kinds/labels";
+import { LABEL, MANAGER_NAME } from "../../../api/kinds/labels";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import { CONTROLLER_PODS, resourceNames } from "../../../api/kinds/names";
 import { PROXY_PORTS } from "../../../api/wire/proxy";
-import { buildClusterOwnerReference, type TypedKubeObject } from "../../../lib/kube/objects";
+import type { TypedKubeObject } from "../../../lib/kube/objects";
 import type { ClusterLocation } from "../../core/reconciler/context";
+import { buildOwnedMetadata } from "../../core/cluster/metadata";
 
 const controllerPeer: V1NetworkPolicyPeer = {
   namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": CONTROLLER_PODS.namespace } },
@@ -38,7 +39,7 @@ function openPorts(
 
 /** Applies the MySQL port's client restrictions to the proxies, so that they cannot be used to bypass it. */
 export function buildProxyNetworkPolicy(
-  { cluster, name, namespace }: ClusterLocation,
+  { cluster, name }: ClusterLocation,
   wanted: PolicySpec,
 ): TypedKubeObject<V1NetworkPolicy> {
   const [clients, monitoring] = [toPolicyPeers(wanted.clients), toPolicyPeers(wanted.monitoring)];
@@ -46,12 +47,7 @@ export function buildProxyNetworkPolicy(
   return {
     apiVersion: "networking.k8s.io/v1",
     kind: "NetworkPolicy",
-    metadata: {
-      name: resourceNames.proxy(name),
-      namespace,
-      labels: buildClusterLabels(name, "network"),
-      ownerReferences: [buildClusterOwnerReference(cluster)],
-    },
+    metadata: buildOwnedMetadata(cluster, resourceNames.proxy(name), "network"),
     spec: {
       podSelector: { matchLabels: { [LABEL.cluster]: name, [LABEL.component]: "proxy" } },
       policyTypes: ["Ingress"],
@@ -62,18 +58,13 @@ export function buildProxyNetworkPolicy(
 
 /** The binlog gateway also forwards to the MySQL port, so it admits the same clients. */
 export function buildBinlogGatewayNetworkPolicy(
-  { cluster, name, namespace }: ClusterLocation,
+  { cluster, name }: ClusterLocation,
   wanted: PolicySpec,
 ): TypedKubeObject<V1NetworkPolicy> {
   return {
     apiVersion: "networking.k8s.io/v1",
     kind: "NetworkPolicy",
-    metadata: {
-      name: resourceNames.binlog(name),
-      namespace,
-      labels: buildClusterLabels(name, "network"),
-      ownerReferences: [buildClusterOwnerReference(cluster)],
-    },
+    metadata: buildOwnedMetadata(cluster, resourceNames.binlog(name), "network"),
     spec: {
       podSelector: { matchLabels: buildBinlogGatewaySelector(name) },
       policyTypes: ["Ingress"],
@@ -96,7 +87,7 @@ function buildReplicaClusterPeers(values: readonly string[]): V1NetworkPolicyPee
 }
 
 export function buildInstanceNetworkPolicy(
-  { cluster, name, namespace }: ClusterLocation,
+  { cluster, name }: ClusterLocation,
   wanted: PolicySpec,
   allowedNamespaces: readonly string[] = [],
 ): TypedKubeObject<V1NetworkPolicy> {
@@ -111,12 +102,7 @@ export function buildInstanceNetworkPolicy(
   return {
     apiVersion: "networking.k8s.io/v1",
     kind: "NetworkPolicy",
-    metadata: {
-      name: resourceNames.networkPolicy(name),
-      namespace,
-      labels: buildClusterLabels(name, "network"),
-      ownerReferences: [buildClusterOwnerReference(cluster)],
-    },
+    metadata: buildOwnedMetadata(cluster, resourceNames.networkPolicy(name), "network"),
     spec: {
       podSelector: { matchLabels: { [LABEL.cluster]: name, [LABEL.component]: "instance" } },
       policyTypes: ["Ingress"],

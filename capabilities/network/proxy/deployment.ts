@@ -14,7 +14,7 @@ import { resourceNames } from "../../../api/kinds/names";
 import { DEFAULT_PROXY_INSTANCES } from "../../../api/plan/proxyPool";
 import { AGENT_HEALTH_PORT, MYSQL_PORT } from "../../../api/wire/agent";
 import { PROXY_PATHS, PROXY_PORTS, type ProxySidecarConfig } from "../../../api/wire/proxy";
-import { buildClusterOwnerReference, type TypedKubeObject } from "../../../lib/kube/objects";
+import type { TypedKubeObject } from "../../../lib/kube/objects";
 import { isStopRequested, type DefaultedCluster } from "../../core/cluster/cluster";
 import {
   buildPodTemplate,
@@ -25,6 +25,10 @@ import {
 import { buildProxyPodLabels, PROXY_COMPONENT } from "../../core/lookups/proxyPods";
 import type { ControllerSettings } from "../../core/cluster/settings";
 import { PROXY_SIDECAR_NAME, type ProxySpec, type ProxyDeploymentInput, type ProxyKind } from "./kind";
+import { SURGE_STRATEGY } from "../../core/cluster/pods/deployment";
+import { buildServerInvocation } from "../../core/cluster/pods/bundleDelivery";
+import { buildDisruptionBudget } from "../../core/cluster/pods/disruptionBudget";
+import { buildOwnedMetadata } from "../../core/cluster/metadata";
 
 export type Deployment = TypedKubeObject<V1Deployment>;
 
@@ -76,8 +80,7 @@ export function buildProxyDeployment(input: ProxyDeploymentInput, settings: Cont
     spec: {
       replicas: isStopRequested(cluster) ? 0 : (proxy.instances ?? DEFAULT_PROXY_INSTANCES),
       ...rollout,
-      // An old pod stays until its replacement is ready, so an invalid configuration causes no outage.
-      strategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },
+      strategy: SURGE_STRATEGY,
       selector,
       template,
     },
@@ -94,17 +97,12 @@ export function buildProxyWorkloadFields(
   scheduling: UserPodOptions,
 ) {
   const { cluster, proxy, kind } = input;
-  const { name: clusterName, namespace } = cluster.metadata;
+  const { name: clusterName } = cluster.metadata;
   const labels = buildClusterLabels(clusterName, PROXY_COMPONENT);
   const { pod = {} } = proxy;
   const [container, ...sidecars] = kind.buildContainers(input, settings.images);
   return {
-    metadata: {
-      name: resourceNames.proxy(clusterName),
-      namespace,
-      labels,
-      ownerReferences: [buildClusterOwnerReference(cluster)],
-    },
+    metadata: buildOwnedMetadata(cluster, resourceNames.proxy(clusterName), PROXY_COMPONENT),
     spec: {
       revisionHistoryLimit: 0,
       minReadySeconds: MIN_READY_SECONDS,
@@ -170,12 +168,7 @@ function buildAffinity(clusterName: string, pod: ProxyPodSpec): { readonly affin
 const buildSidecarContainer = ({ sidecarMounts = [] }: ProxyKind): BundleContainerDefinition => ({
   name: PROXY_SIDECAR_NAME,
   imageComponent: "porpoise",
-  invocation: {
-    bundle: "guide.js",
-    nodeOptions: ["--max-semi-space-size=1"],
-    args: [`${PROXY_PATHS.config}/guide.json`],
-    files: ["node", "guide.js"],
-  },
+  invocation: buildServerInvocation("guide.js", [`${PROXY_PATHS.config}/guide.json`]),
   env: [],
   resources: SIDECAR_RESOURCES,
   probes: { readinessProbe: { httpGet: { path: "/healthz", port: PROXY_PORTS.sidecar }, periodSeconds: 2 } },
@@ -197,19 +190,9 @@ export function buildProxyDisruptionBudget(
   cluster: DefaultedCluster,
   { hasDaemonSet = false } = {},
 ): TypedKubeObject<V1PodDisruptionBudget> {
-  const { name: clusterName, namespace } = cluster.metadata;
-  return {
-    apiVersion: "policy/v1",
-    kind: "PodDisruptionBudget",
-    metadata: {
-      name: resourceNames.proxy(clusterName),
-      namespace,
-      labels: buildClusterLabels(clusterName, PROXY_COMPONENT),
-      ownerReferences: [buildClusterOwnerReference(cluster)],
-    },
-    spec: {
-      maxUnavailable: 1,
-      selector: { matchLabels: buildProxyPodLabels(clusterName), ...(hasDaemonSet && DEPLOYMENT_PODS) },
-    },
-  };
+  const { name } = cluster.metadata;
+  return buildDisruptionBudget(buildOwnedMetadata(cluster, resourceNames.proxy(name), PROXY_COMPONENT), {
+    maxUnavailable: 1,
+    selector: { matchLabels: buildProxyPodLabels(name), ...(hasDaemonSet && DEPLOYMENT_PODS) },
+  });
 }

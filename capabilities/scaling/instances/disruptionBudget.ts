@@ -1,5 +1,5 @@
 /** The PodDisruptionBudgets that preserve quorum (docs/adr/0006) and the read pools during node drains. */
-import { LABEL, buildClusterLabels } from "../../../api/kinds/labels";
+import { LABEL } from "../../../api/kinds/labels";
 import { resourceNames } from "../../../api/kinds/names";
 import { getPoolMaxUnavailable } from "../../../api/plan/groups";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
@@ -12,6 +12,7 @@ import { mayOwnAny } from "../../core/reconciler/cacheHints";
 import type { ClusterLocation, ReconcileContext } from "../../core/reconciler/context";
 import { deleteOwnedObject } from "../../core/reconciler/ownedObject";
 import type { KubeObject } from "../../../lib/kube/objects";
+import { buildOwnedMetadata } from "../../core/cluster/metadata";
 
 export interface DisruptionBudgetInput {
   /** Includes voters that are being removed. */
@@ -28,8 +29,8 @@ export function buildVoterDisruptionBudget(
 ): DisruptionBudget {
   const others = { matchExpressions: [{ key: LABEL.pool, operator: "NotIn", values: [...pools] }] };
   const matchLabels = { [LABEL.cluster]: name, [LABEL.component]: "instance" };
-  const metadata = { name: resourceNames.budget(name), labels: buildClusterLabels(name, "budget") };
-  return buildDisruptionBudget(cluster, metadata, {
+  const metadata = buildOwnedMetadata(cluster, resourceNames.budget(name), "budget");
+  return buildDisruptionBudget(metadata, {
     // maxUnavailable would be unsafe. Kubernetes derives the expected count from the StatefulSets of
     // existing pods, so a missing pod (rejected, or about to be recreated) would not count as unavailable.
     minAvailable: computeMinAvailable(voters, maxUnavailable),
@@ -52,10 +53,9 @@ export function buildPoolDisruptionBudgets(cluster: DefaultedCluster): readonly 
   return (cluster.spec.readReplicas ?? []).flatMap((spec) => {
     const { name: pool, instances: size = 1 } = spec;
     if (size < 2) return [];
-    const labels = { ...buildClusterLabels(name, "budget"), [LABEL.pool]: pool };
+    const metadata = buildOwnedMetadata(cluster, resourceNames.poolService(name, pool), "budget");
     return buildDisruptionBudget(
-      cluster,
-      { name: resourceNames.poolService(name, pool), labels },
+      { ...metadata, labels: { ...metadata.labels, [LABEL.pool]: pool } },
       {
         minAvailable: size - getPoolMaxUnavailable(spec),
         selector: {

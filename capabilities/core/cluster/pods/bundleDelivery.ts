@@ -29,6 +29,14 @@ export interface BundleInvocation {
   readonly isUpdatedInPlace?: true;
 }
 
+/** Runs a bundle that needs no other file. A small young generation keeps its memory use low. */
+export const buildServerInvocation = (bundle: string, args: readonly string[]): BundleInvocation => ({
+  bundle,
+  nodeOptions: ["--max-semi-space-size=1"],
+  args,
+  files: ["node", bundle],
+});
+
 /** The container that runs the bundle. */
 interface BundleHost extends Pick<ControllerSettings, "images" | "packages"> {
   readonly imageComponent: ImageComponent;

@@ -2,6 +2,7 @@
 import type { V1EmptyDirVolumeSource, V1Volume, V1VolumeMount } from "@kubernetes/client-node";
 import { POD_PATHS } from "../../../../api/wire/paths";
 import { SECRET_FILE_MODE } from "./security";
+import { ANNOTATION } from "../../../../api/kinds/labels";
 
 export interface PodVolumes {
   readonly volumes: readonly V1Volume[];
@@ -29,6 +30,12 @@ export const buildAnnotationVolumeItem = (path: string, annotation: string) => (
   path,
   fieldRef: { apiVersion: "v1", fieldPath: `metadata.annotations['${annotation}']` },
 });
+
+/** Exposes the pod's `ANNOTATION.job` as the file config.json in `directory`. */
+export function mountJobConfig(directory: string): PodVolumes {
+  const items = [buildAnnotationVolumeItem("config.json", ANNOTATION.job)];
+  return mountReadOnly({ name: "config", downwardAPI: { items } }, directory);
+}
 
 export interface DataVolumeMount {
   readonly name: string;
