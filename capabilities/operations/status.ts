@@ -1,10 +1,5 @@
 /** Builds MySQLOperation.status for each phase of an operation. Pure. */
-import {
-  HEALTHY_REASON,
-  setCondition,
-  type StatusCondition,
-  type ConditionReason,
-} from "../../api/kinds/conditions";
+import { HEALTHY_REASON, type ConditionReason } from "../../api/kinds/conditions";
 import { formatDuration, parseDurationMs } from "../../api/kinds/duration";
 import type { DefaultedMySQLOperationSpec } from "../../api/generated/mysqloperation";
 import {
@@ -16,6 +11,7 @@ import {
   type MySQLOperationStatus,
 } from "../../api/kinds/mysqloperation";
 import { formatRfc3339 } from "../../lib/kube/time";
+import { MAX_MESSAGE_LENGTH, mergeConditions } from "../core/records/conditions";
 
 export interface DefaultedOperation extends MySQLOperation {
   readonly spec: DefaultedMySQLOperationSpec;
@@ -136,7 +132,7 @@ export function buildFinishedOperationStatus(
   { phase, reason = "Error", result }: OperationOutcome,
   now: Date,
 ): OperationStatus {
-  const text = result.slice(0, 4_000);
+  const text = result.slice(0, MAX_MESSAGE_LENGTH);
   const isDone = phase === "Succeeded";
   const toFinalPhase = ({ phase: was }: RecordedOperationStep): RecordedOperationStep["phase"] =>
     was === "Running" ? (isDone ? "Succeeded" : "Failed") : was === "Pending" ? "Skipped" : was;
@@ -183,29 +179,17 @@ function addStepTimestamps(
   return { ...base, startTime: startTime ?? at, endTime: endTime ?? at };
 }
 
-type ConditionUpdate = Pick<StatusCondition, "type" | "status" | "reason" | "message">;
-
 function buildProgressConditions(
   status: OperationStatus,
   { reason, message }: { readonly reason: ConditionReason; readonly message: string },
   now: Date,
 ): OperationStatus["conditions"] {
-  const text = message.slice(0, 4_000);
   return mergeConditions(
     status,
     [
-      { type: "Complete", status: "False", reason, message: text },
+      { type: "Complete", status: "False", reason, message },
       { type: "Failed", status: "False", reason: HEALTHY_REASON, message: "The operation has not failed." },
     ],
     now,
   );
-}
-
-function mergeConditions(
-  { conditions = [] }: OperationStatus,
-  updates: readonly ConditionUpdate[],
-  now: Date,
-): OperationStatus["conditions"] {
-  const existing = conditions as readonly StatusCondition[];
-  return updates.reduce((list, one) => setCondition(list, one, formatRfc3339(now)), existing);
 }

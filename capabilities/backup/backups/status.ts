@@ -1,12 +1,6 @@
 /** Builds MySQLBackup.status for each stage of a backup. Pure. */
 import type { JobProgress } from "../../../api/wire/jobProgress";
-import {
-  HEALTHY_REASON,
-  setCondition,
-  type StatusCondition,
-  type ObservedCondition,
-  type ConditionReason,
-} from "../../../api/kinds/conditions";
+import type { ConditionReason } from "../../../api/kinds/conditions";
 import { formatDuration, parseDurationMs } from "../../../api/kinds/duration";
 import type { MySQLBackup, MySQLBackupStatus } from "../../../api/kinds/mysqlbackup";
 import { formatQuantity } from "../../../api/kinds/quantity";
@@ -17,9 +11,9 @@ import { formatRfc3339 } from "../../../lib/kube/time";
 import { buildAttemptErrorCondition, findAttemptErrorCondition } from "../jobs/lastError";
 import { decideBackupTimes } from "./backupTimes";
 import type { BaseChoice } from "./chooseBase";
+import { buildFinalConditions, mergeConditions, NO_ERROR_CONDITION } from "../../core/records/conditions";
 
-/** Length limits from the CRD schema. */
-const MAX_MESSAGE_LENGTH = 4_000;
+/** The limit in the CRD schema. */
 const MAX_GTID_SET_LENGTH = 65_536;
 
 export type BackupFailureReason = "Refused" | "TimedOut" | "ClusterMissing" | "Error" | "BaseMissing";
@@ -186,7 +180,7 @@ export function buildSucceededBackupStatus(
     ...(method !== "snapshot" && { size }),
     ...times,
     observedGeneration: backup.metadata.generation,
-    conditions: buildFinalConditions(status, [HEALTHY_REASON, HEALTHY_REASON], message, now),
+    conditions: mergeConditions(status, buildFinalConditions(message), now),
   };
 }
 
@@ -211,12 +205,7 @@ export function buildRecreatedBackupStatus(
   return {
     phase: isDone ? "Succeeded" : "Failed",
     observedGeneration: metadata.generation,
-    conditions: buildFinalConditions(
-      {},
-      isDone ? [HEALTHY_REASON, HEALTHY_REASON] : ["NotDone", "Refused"],
-      message,
-      now,
-    ),
+    conditions: mergeConditions({}, buildFinalConditions(message, isDone ? undefined : "Refused"), now),
   };
 }
 
@@ -231,7 +220,7 @@ export function buildFailedBackupStatus(
     phase: "Failed",
     endTime: formatRfc3339(now),
     observedGeneration: backup.metadata.generation,
-    conditions: buildFinalConditions(status, ["NotDone", reason], message, now),
+    conditions: mergeConditions(status, buildFinalConditions(message, reason), now),
   };
 }
 
@@ -298,42 +287,7 @@ function buildInProgressConditions(
   { reason, message }: { readonly reason: ConditionReason; readonly message: string },
   now: Date,
 ): MySQLBackupStatus["conditions"] {
-  return mergeConditions(
-    status,
-    [
-      { type: "Complete", status: "False", reason, message },
-      findAttemptErrorCondition(status) ??
-        (reason === "Running"
-          ? { type: "Failed", status: "False", reason: HEALTHY_REASON, message: "No errors." }
-          : { type: "Failed", status: "False", reason, message }),
-    ],
-    now,
-  );
-}
-
-function buildFinalConditions(
-  status: MySQLBackupStatus,
-  [complete, failure]: readonly [ConditionReason, ConditionReason],
-  message: string,
-  now: Date,
-): MySQLBackupStatus["conditions"] {
-  const isDone = complete === HEALTHY_REASON;
-  return mergeConditions(
-    status,
-    [
-      { type: "Complete", status: isDone ? "True" : "False", reason: complete, message },
-      { type: "Failed", status: isDone ? "False" : "True", reason: failure, message },
-    ],
-    now,
-  );
-}
-
-function mergeConditions(
-  { conditions = [] }: MySQLBackupStatus,
-  all: readonly ObservedCondition[],
-  now: Date,
-): MySQLBackupStatus["conditions"] {
-  const short = all.map((one) => ({ ...one, message: one.message.slice(0, MAX_MESSAGE_LENGTH) }));
-  const existing = conditions as readonly StatusCondition[];
-  return short.reduce((list, one) => setCondition(list, one, formatRfc3339(now)), existing);
+  const complete = { type: "Complete", status: "False", reason, message } as const;
+  const notFailed = reason === "Running" ? NO_ERROR_CONDITION : { ...NO_ERROR_CONDITION, reason, message };
+  return mergeConditions(status, [complete, findAttemptErrorCondition(status) ?? notFailed], now);
 }

@@ -1,12 +1,7 @@
 /** Runs a small Job every hour to check that each MySQLBackupStore is reachable and to count its backups. */
 import { createHash } from "node:crypto";
 import type { StoreListResult, StoreJobConfig } from "../../../api/wire/backups";
-import {
-  HEALTHY_REASON,
-  setCondition,
-  type StatusCondition,
-  type ObservedCondition,
-} from "../../../api/kinds/conditions";
+import { HEALTHY_REASON, type ObservedCondition } from "../../../api/kinds/conditions";
 import { ANNOTATION, LABEL, MANAGER_NAME } from "../../../api/kinds/labels";
 import {
   MYSQLBACKUPSTORE_KIND,
@@ -34,6 +29,7 @@ import { ensureJob, ensureJobDependencies, describeJobRejection, readJob, remove
 import { observeJob } from "../jobs/observe";
 import { buildStoreConfig, addStoreNodeConstraint, resolveStoreObject } from "../jobs/stores";
 import type { BackupJobState } from "../jobs/jobState";
+import { mergeConditions } from "../../core/records/conditions";
 
 type Store = MySQLBackupStore & KubeObject;
 type StoreUsage = Exclude<StoreListResult, { readonly error: string }>;
@@ -164,11 +160,7 @@ export function buildBackupStoreStatus(
   const location = formatStoreUrl(spec);
   const baseStatus = { ...status, location, observedGeneration: metadata.generation };
   const withReadyCondition = (condition: Pick<ObservedCondition, "status" | "reason" | "message">) => ({
-    conditions: setCondition(
-      (status.conditions ?? []) as readonly StatusCondition[],
-      { type: "Ready", ...condition, message: condition.message.slice(0, 4_000) },
-      formatRfc3339(now),
-    ),
+    conditions: mergeConditions(status, [{ type: "Ready", ...condition }], now),
   });
   if (jobState.kind === "done") {
     const { backups, bytes, differentials, missingBases = [] } = jobState.result;

@@ -1,28 +1,18 @@
 /** Builds MySQLRestore.status for each stage of an in-place restore. Pure. */
-import {
-  HEALTHY_REASON,
-  setCondition,
-  type StatusCondition,
-  type ObservedCondition,
-  type ConditionReason,
-} from "../../../api/kinds/conditions";
+import type { ObservedCondition, ConditionReason } from "../../../api/kinds/conditions";
 import type { MySQLRestore, MySQLRestoreStatus } from "../../../api/kinds/mysqlrestore";
 import { describeRestoredCopies, describeRestoreScope } from "../../../api/plan/restoreScope";
 import { formatRfc3339 } from "../../../lib/kube/time";
 import { buildAttemptErrorCondition, findAttemptErrorCondition } from "../jobs/lastError";
 import { ensureFullStop } from "../jobs/progress";
-
-/** The limit in the CRD schema. */
-const MAX_MESSAGE_LENGTH = 4_000;
+import {
+  buildFinalConditions,
+  MAX_MESSAGE_LENGTH,
+  mergeConditions,
+  NO_ERROR_CONDITION,
+} from "../../core/records/conditions";
 
 export type RestoreFailureReason = "Refused" | "ClusterMissing" | "Error";
-
-const NO_ERROR: ObservedCondition = {
-  type: "Failed",
-  status: "False",
-  reason: HEALTHY_REASON,
-  message: "No errors.",
-};
 
 const withCondition = (
   status: MySQLRestoreStatus,
@@ -48,7 +38,8 @@ export function buildInProgressRestoreStatus(
 ): MySQLRestoreStatus {
   const all: readonly ObservedCondition[] = [
     { type: "Complete", status: "False", reason, message },
-    findAttemptErrorCondition(status) ?? (isBlocked ? { ...NO_ERROR, message } : NO_ERROR),
+    findAttemptErrorCondition(status) ??
+      (isBlocked ? { ...NO_ERROR_CONDITION, message } : NO_ERROR_CONDITION),
   ];
   return {
     ...status,
@@ -164,7 +155,7 @@ export function buildAwaitingConclusionStatus(
     `The cluster is serving the restored data${origin} as of ${restoredTo}. Check the data, then set spec.conclude: ` +
     `"accept" deletes the pre-restore data on ${instance}${back}.`;
   const status = buildInProgressRestoreStatus(restore, { reason: "AwaitingConclusion", message }, now);
-  return { ...withCondition(status, NO_ERROR, now), phase: "AwaitingConclusion" };
+  return { ...withCondition(status, NO_ERROR_CONDITION, now), phase: "AwaitingConclusion" };
 }
 
 /** This status is written before any object is created for the restore. */
@@ -222,7 +213,7 @@ export function buildSwappedDatabasesStatus(
       : `${restored} into database ${spec.into}. Copy back the rows that you need, then set spec.conclude: ` +
         `"revert" drops ${describeRestoredCopies(spec)}; "accept" drops nothing.`;
   const status = buildInProgressRestoreStatus(restore, { reason: "AwaitingConclusion", message }, now);
-  return { ...withCondition(status, NO_ERROR, now), phase: "AwaitingConclusion" };
+  return { ...withCondition(status, NO_ERROR_CONDITION, now), phase: "AwaitingConclusion" };
 }
 
 export interface RestoreOutcome {
@@ -237,17 +228,8 @@ export function buildFinishedRestoreStatus(
   { phase, reason = "Error", message }: RestoreOutcome,
   now: Date,
 ): MySQLRestoreStatus {
-  const isDone = phase !== "Failed";
-  const all: readonly ObservedCondition[] = [
-    {
-      type: "Complete",
-      status: isDone ? "True" : "False",
-      reason: isDone ? HEALTHY_REASON : "NotDone",
-      message,
-    },
-    { type: "Failed", status: isDone ? "False" : "True", reason: isDone ? HEALTHY_REASON : reason, message },
-  ];
-  const conditions = mergeConditions(status, all, now);
+  const updates = buildFinalConditions(message, phase === "Failed" ? reason : undefined);
+  const conditions = mergeConditions(status, updates, now);
   return {
     ...status,
     phase,
@@ -255,14 +237,4 @@ export function buildFinishedRestoreStatus(
     observedGeneration: metadata.generation,
     conditions,
   };
-}
-
-function mergeConditions(
-  { conditions = [] }: MySQLRestoreStatus,
-  all: readonly ObservedCondition[],
-  now: Date,
-): MySQLRestoreStatus["conditions"] {
-  const short = all.map((one) => ({ ...one, message: one.message.slice(0, MAX_MESSAGE_LENGTH) }));
-  const existing = conditions as readonly StatusCondition[];
-  return short.reduce((list, one) => setCondition(list, one, formatRfc3339(now)), existing);
 }
