@@ -1,9 +1,8 @@
 /** Reads and deletes instance volumes for the rebuild operation. */
 import { ANNOTATION } from "../../api/kinds/labels";
-import { resourceNames } from "../../api/kinds/names";
 import { usesEphemeralStorage } from "../../api/kinds/ephemeralStorage";
 import type { KubeObject } from "../../lib/kube/objects";
-import { getVolumeFillState, getDataClaimRef } from "../backup/jobs/fillVolume";
+import { getVolumeFillState } from "../backup/jobs/fillVolume";
 import type { ObservedInstance } from "../core/cluster/instance";
 import {
   findVolumeReplacementProblem,
@@ -13,6 +12,7 @@ import type { ReconcileContext } from "../core/reconciler/context";
 import type { ObservedClusterState } from "../core/reconciler/observed";
 import { findRebuildBackup, type RebuildBackupChoice } from "./chooseBackup";
 import type { OperationSituation } from "./decision";
+import { getDataClaimRef, getInstancePodRef, getStatefulSetRef } from "../core/cluster/objects";
 
 interface Claim {
   readonly uid: string;
@@ -81,7 +81,7 @@ async function readClaims(
   if (usesEphemeralStorage(context.cluster.spec)) return treatPodsAsClaims(context, instances);
   const environment = await readStorageEnvironment(context.kube, context.cluster);
   for (const instance of instances) {
-    const claim = await context.kube.get<KubeObject>(getDataClaimRef(context, instance));
+    const claim = await context.kube.get<KubeObject>(getDataClaimRef(context.namespace, instance));
     const { uid, deletionTimestamp } = claim?.metadata ?? {};
     const isRestored = getVolumeFillState(claim) === "filled";
     const member = context.members.all.find(({ name }) => name === instance);
@@ -115,16 +115,16 @@ export async function wipeInstanceVolume(
   { instance: { name }, claim, pod, backupName, force, extraClaims = [] }: WipeVolumeEffect,
 ): Promise<undefined> {
   const { kube, namespace, applier } = context;
-  const claimRef = getDataClaimRef(context, name);
+  const claimRef = getDataClaimRef(context.namespace, name);
   for (const extra of extraClaims) await kube.delete({ ...claimRef, name: extra.name }, extra.uid);
   if (!usesEphemeralStorage(context.cluster.spec)) await kube.delete(claimRef, claim);
   if (backupName !== undefined) {
-    const set = { apiVersion: "apps/v1", kind: "StatefulSet", namespace, name };
+    const set = getStatefulSetRef(namespace, name);
     const annotations = { [ANNOTATION.populateFrom]: backupName };
     await kube.patch(set, { metadata: { annotations }, spec: { replicas: 0 } });
     applier.forget({ ...set, metadata: { name, namespace } });
   } else if (pod !== undefined) {
-    const podRef = { apiVersion: "v1", kind: "Pod", namespace, name: resourceNames.pod(name) };
+    const podRef = getInstancePodRef(namespace, name);
     await kube.delete(podRef, pod, force ? { graceSeconds: 0 } : undefined);
   }
 }

@@ -16,7 +16,6 @@ import {
   reconcileVolumeFill,
   getVolumeFillJobRef,
   getVolumeFillState,
-  getDataClaimRef,
   type VolumeFillSource,
   type VolumeFillTarget,
 } from "../backup/jobs/fillVolume";
@@ -26,10 +25,11 @@ import { buildStoreConfig } from "../backup/jobs/stores";
 import { VOLUME_FILL_PERMISSION, BACKUP_JOB_PERMISSIONS } from "../backup/jobs/permissions";
 import { resolveRestoreSource } from "../backup/jobs/restoreSource";
 import { recordKubeEvents } from "../../lib/kube/events";
-import type { KubeObject, KubeObjectRef, StatefulSet } from "../../lib/kube/objects";
+import type { KubeObject, StatefulSet } from "../../lib/kube/objects";
 import type { Reconciler } from "../core/reconciler/reconciler";
 import type { ReconcileContext } from "../core/reconciler/context";
 import type { ObservedClusterState } from "../core/reconciler/observed";
+import { getDataClaimRef, getStatefulSetRef } from "../core/cluster/objects";
 
 /** Only progress is polled. The Job's completion triggers a reconciliation immediately. */
 const PROGRESS_INTERVAL_MS = 10_000;
@@ -64,7 +64,7 @@ export async function reconcileVolumeRefills(
 /** Advances the restore, and returns its progress as a sentence. */
 async function refillVolume(context: ReconcileContext, instance: RefillingInstance): Promise<string> {
   const { name, populatingFrom } = instance;
-  const claim = await context.kube.get<KubeObject>(getDataClaimRef(context, name));
+  const claim = await context.kube.get<KubeObject>(getDataClaimRef(context.namespace, name));
   if (claim?.metadata.deletionTimestamp !== undefined) return "The old volume is still being deleted.";
   const volume = getVolumeFillState(claim);
   // A volume that Porpoise did not create is never overwritten.
@@ -114,18 +114,11 @@ function buildRestoreRequest(
   };
 }
 
-const buildStatefulSetRef = ({ namespace }: ReconcileContext, name: string): KubeObjectRef => ({
-  apiVersion: "apps/v1",
-  kind: "StatefulSet",
-  namespace,
-  name,
-});
-
 async function buildRefillTarget(
   context: ReconcileContext,
   { name, group, populatingFrom }: RefillingInstance,
 ): Promise<VolumeFillTarget> {
-  const set = await context.kube.get<StatefulSet>(buildStatefulSetRef(context, name));
+  const set = await context.kube.get<StatefulSet>(getStatefulSetRef(context.namespace, name));
   // The volume may be bound to the Job's node, so the Job must obey the instance's anti-affinity rules.
   const affinity: V1Affinity | undefined = set?.spec?.template.spec?.affinity;
   return {
@@ -141,7 +134,7 @@ async function buildRefillTarget(
 
 /** Removes the annotation, so that the next reconciliation scales the StatefulSet up again. */
 async function releaseInstance(context: ReconcileContext, name: string): Promise<string> {
-  const ref = buildStatefulSetRef(context, name);
+  const ref = getStatefulSetRef(context.namespace, name);
   await context.kube.patch(ref, { metadata: { annotations: { [ANNOTATION.populateFrom]: null } } });
   context.applier.forget({ ...ref, metadata: { name, namespace: context.namespace } });
   return "The pod is about to start.";
@@ -159,7 +152,7 @@ async function fallBackToClone(
   const { kube, log, cluster, now } = context;
   const { instance, inputsVersion } = target;
   await removeJob(kube, getVolumeFillJobRef(context, target));
-  const ref = getDataClaimRef(context, instance);
+  const ref = getDataClaimRef(context.namespace, instance);
   const claim = await kube.get<KubeObject>(ref);
   if (claim) await kube.delete(ref, claim.metadata.uid);
   const message = `Failed to restore ${instance} from backup ${inputsVersion}: ${reason} Cloning another instance instead.`;

@@ -14,6 +14,7 @@ import type { KubeObject, Pod } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";
 import { getRecordClusterKey } from "../../core/records/openRecords";
 import { BACKUP_RECORD_KIND } from "./kind";
+import { POD_TYPE } from "../../core/cluster/objects";
 
 type Lister = Pick<KubeClient, "list">;
 
@@ -39,8 +40,7 @@ export async function findDeletionWait(kube: Lister, backup: MySQLBackup): Promi
   const dependants = siblings.filter((one) => dependsOnBackup(one, backup));
   if (dependants.length > 0) return `${describeDifferentials(dependants)} to be deleted`;
   const pods = await kube.list<Pod>({
-    apiVersion: "v1",
-    kind: "Pod",
+    ...POD_TYPE,
     namespace: getClusterNamespace(backup),
     labels: { [LABEL.managedBy]: MANAGER_NAME },
     requiredLabels: ["batch.kubernetes.io/job-name"],

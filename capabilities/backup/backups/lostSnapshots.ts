@@ -22,6 +22,7 @@ import { getRecordedBackupStore } from "../jobs/restoreSource";
 import type { BackupHistoryCache } from "./historyCache";
 import { buildFailedBackupStatus } from "./status";
 import { buildBackupDeletionJobInput, readTrustingCluster } from "./removal";
+import { PVC_TYPE } from "../../core/cluster/objects";
 
 type Backup = MySQLBackup & KubeObject;
 
@@ -79,12 +80,7 @@ export class LostSnapshotDetector {
     const instance = labels?.[LABEL.member];
     if (instance === undefined) return;
     const name = resourceNames.dataVolume(instance);
-    const claim = await kube.get<KubeObject>({
-      apiVersion: "v1",
-      kind: "PersistentVolumeClaim",
-      namespace,
-      name,
-    });
+    const claim = await kube.get<KubeObject>({ ...PVC_TYPE, namespace, name });
     const isGone = claim === undefined || getCreationMs(claim) > getCreationMs(snapshot);
     if (!isGone) return;
     this.historyCache.update(

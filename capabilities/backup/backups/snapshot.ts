@@ -7,7 +7,6 @@ import { resolveArchiveSettings } from "../../../api/kinds/archiveSettings";
 import { buildClusterLabels, LABEL, NO_PRUNE_ANNOTATIONS } from "../../../api/kinds/labels";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
-import { resourceNames } from "../../../api/kinds/names";
 import type { TypedKubeObject } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";
 import { formatRfc3339 } from "../../../lib/kube/time";
@@ -22,6 +21,7 @@ import {
 } from "../jobs/snapshots";
 import type { UnsupportedSnapshotStorage } from "../../core/reconciler/observedBackups";
 import { getProvisioner } from "../../core/cluster/volumes/volumeProvisioning";
+import { getDataClaimRef } from "../../core/cluster/objects";
 
 export type VolumeSnapshotState =
   | { readonly kind: "ready"; readonly snapshot: ReadyVolumeSnapshot }
@@ -71,13 +71,7 @@ type Claim = TypedKubeObject<V1PersistentVolumeClaim>;
 export const readInstanceDataClaim = (
   { kube, namespace }: ReconcileContext,
   instance: string,
-): Promise<Claim | undefined> =>
-  kube.get<Claim>({
-    apiVersion: "v1",
-    kind: "PersistentVolumeClaim",
-    namespace,
-    name: resourceNames.dataVolume(instance),
-  });
+): Promise<Claim | undefined> => kube.get<Claim>(getDataClaimRef(namespace, instance));
 
 /** Returns the VolumeSnapshotClass for a claim, or a message that explains why there is none. */
 export async function findSnapshotClassForClaim(

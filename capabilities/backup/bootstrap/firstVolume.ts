@@ -15,7 +15,6 @@ import {
   reconcileVolumeFill,
   getVolumeFillJobRef,
   getVolumeFillState,
-  getDataClaimRef,
   type VolumeFillSource as VolumeFilling,
   type VolumeFillTarget,
 } from "../jobs/fillVolume";
@@ -30,6 +29,7 @@ import {
   type ClusterStatusContext,
   type ConditionFinding,
 } from "../../core/reconciler/statusFacts";
+import { getDataClaimRef } from "../../core/cluster/objects";
 
 export interface BootstrapJobPlan extends VolumeFilling {
   /** The prefix of an error message: `The restore failed`. */
@@ -82,7 +82,7 @@ export async function bootstrapFirstVolume(
   find: () => Promise<BootstrapPlanLookup>,
 ): Promise<FirstVolumeFacts> {
   const instance = getFirstInstanceName(context);
-  const ref = getDataClaimRef(context, instance);
+  const ref = getDataClaimRef(context.namespace, instance);
   const claim = await context.kube.get<KubeObject>(ref);
   const volume = getVolumeFillState(claim);
   if (volume === "filled")
@@ -116,7 +116,7 @@ function reportWait(
 
 /** A cluster must never start on a partly restored volume, even if the restore is removed from the spec. */
 export async function rejectPartlyRestoredVolume(context: ReconcileContext): Promise<FirstVolumeFacts> {
-  const ref = getDataClaimRef(context, getFirstInstanceName(context));
+  const ref = getDataClaimRef(context.namespace, getFirstInstanceName(context));
   if (getVolumeFillState(await context.kube.get<KubeObject>(ref)) !== "partial") return {};
   const { name } = context;
   return reportFailure(
@@ -199,7 +199,9 @@ function reportRejectedJob(
 export async function readUnrecordedRestore(context: ReconcileContext): Promise<FirstVolumeFacts> {
   const { restored, phase } = context.cluster.status ?? {};
   if (restored !== undefined || (phase !== "Restoring" && phase !== "Creating")) return {};
-  const claim = await context.kube.get<KubeObject>(getDataClaimRef(context, getFirstInstanceName(context)));
+  const claim = await context.kube.get<KubeObject>(
+    getDataClaimRef(context.namespace, getFirstInstanceName(context)),
+  );
   return parseRestoreAnnotation(claim?.metadata.annotations?.[ANNOTATION.restoredData]);
 }
 

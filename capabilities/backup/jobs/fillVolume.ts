@@ -5,7 +5,6 @@
 import type { V1Affinity } from "@kubernetes/client-node";
 import { ANNOTATION, buildClusterLabels, LABEL } from "../../../api/kinds/labels";
 import { listDeclaredMembers } from "../../../api/kinds/members";
-import { resourceNames } from "../../../api/kinds/names";
 import { parseQuantity } from "../../../api/kinds/quantity";
 import { POD_PATHS } from "../../../api/wire/paths";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
@@ -18,7 +17,7 @@ import {
   readStorageEnvironment,
 } from "../../core/cluster/volumes/volumeProvisioning";
 import { recordKubeEvents } from "../../../lib/kube/events";
-import { buildClusterOwnerReference, type KubeObject, type KubeObjectRef } from "../../../lib/kube/objects";
+import { buildClusterOwnerReference, type KubeObject } from "../../../lib/kube/objects";
 import type { ReconcileContext } from "../../core/reconciler/context";
 import { overrideClusterImage } from "./cloning";
 import { extendJobDeadline } from "./deadline";
@@ -35,6 +34,7 @@ import { observeJob } from "./observe";
 import type { ResolvedBackupStore } from "./stores";
 import { describeJobProgress, type SuccessfulJobResult } from "./progress";
 import { buildClaimSpecFromSnapshot, type ReadyVolumeSnapshot } from "./snapshots";
+import { getDataClaimRef } from "../../core/cluster/objects";
 
 export interface VolumeFillSource {
   readonly command: BackupJobInput["command"];
@@ -96,16 +96,6 @@ const TRIAL_VOLUME = "trial";
 /** "none" means that there is no claim, and "foreign" that this module did not create it. */
 export type VolumeFillState = "none" | "foreign" | "partial" | "filled";
 
-export const getDataClaimRef = (
-  { namespace }: Pick<ReconcileContext, "namespace">,
-  instance: string,
-): KubeObjectRef => ({
-  apiVersion: "v1",
-  kind: "PersistentVolumeClaim",
-  namespace,
-  name: resourceNames.dataVolume(instance),
-});
-
 export function getVolumeFillState(claim: KubeObject | undefined): VolumeFillState {
   if (!claim) return "none";
   const mark = claim.metadata.annotations?.[ANNOTATION.restored];
@@ -151,10 +141,10 @@ async function startJob(
   const { instance, cluster, affinity } = target;
   const template = buildClaim(cluster, source);
   const own = { ...template.metadata?.labels, [LABEL.cluster]: name, [LABEL.member]: instance };
-  const { apiVersion, kind, ...claim } = getDataClaimRef(context, instance);
+  const { apiVersion, kind, ...claim } = getDataClaimRef(context.namespace, instance);
   const marked = { ...claim, labels: own, annotations: { [ANNOTATION.restored]: FILL_IN_PROGRESS } };
   // A deleted claim stays until the failed Job's pod is gone. A Job created now would never get a volume.
-  const existing = await kube.get<KubeObject>(getDataClaimRef(context, instance));
+  const existing = await kube.get<KubeObject>(getDataClaimRef(context.namespace, instance));
   if (existing?.metadata.deletionTimestamp !== undefined)
     return { kind: "inProgress", message: `Waiting for volume ${claim.name} to be deleted.` };
   if (!source.isCheckOnly) await kube.create({ ...template, apiVersion, kind, metadata: marked });
@@ -253,9 +243,9 @@ function buildFailure({ metadata, spec }: Job, cause: string): VolumeFillProgres
 
 /** Deletes only a claim that this module created and that no instance has used. */
 async function deletePartlyFilledClaim(context: ReconcileContext, instance: string): Promise<void> {
-  const claim = await context.kube.get<KubeObject>(getDataClaimRef(context, instance));
+  const claim = await context.kube.get<KubeObject>(getDataClaimRef(context.namespace, instance));
   if (claim && getVolumeFillState(claim) === "partial")
-    await context.kube.delete(getDataClaimRef(context, instance), claim.metadata.uid);
+    await context.kube.delete(getDataClaimRef(context.namespace, instance), claim.metadata.uid);
 }
 
 const buildProgress = (
@@ -279,7 +269,7 @@ async function recordCompletion(
     [ANNOTATION.restored]: source.contentsId,
     ...(outcome && { [ANNOTATION.restoredData]: outcome.claimAnnotation }),
   };
-  await kube.patch(getDataClaimRef(context, target.instance), { metadata: { annotations } });
+  await kube.patch(getDataClaimRef(context.namespace, target.instance), { metadata: { annotations } });
   if (!outcome) return;
   const event = { reason: "Succeeded", message: outcome.message } as const;
   await recordKubeEvents({ kube, ...(log && { log }) }, cluster, [event], now);
@@ -293,7 +283,7 @@ async function hasSupersededClaim(
 ): Promise<boolean> {
   const { kube, cluster, now } = context;
   const member = listDeclaredMembers(cluster).find(({ name }) => name === instance);
-  const claim = await kube.get<KubeObject>(getDataClaimRef(context, instance));
+  const claim = await kube.get<KubeObject>(getDataClaimRef(context.namespace, instance));
   if (!member || !claim || !isUnboundClaim(claim)) return false;
   const request = buildDataVolumeRequest(cluster, member);
   const maxBytes = Math.max(request.maxBytes, parseQuantity(snapshot?.size ?? "0"));

@@ -17,6 +17,7 @@ import { getJobServiceAccountName, type Job, type BackupJobInput } from "./jobs"
 import { listStoreSecrets } from "./stores";
 import { findPodOwnedByJob } from "./jobState";
 import { getErrorMessage } from "../../../utils/errorMessage";
+import { POD_TYPE } from "../../core/cluster/objects";
 
 type JobClient = Pick<KubeClient, "get" | "create" | "patch">;
 type LaunchInput = Pick<BackupJobInput, "name" | "namespace" | "store">;
@@ -44,12 +45,7 @@ export const listJobPods = (
   kube: Pick<KubeClient, "list">,
   { name, namespace, labels }: Pick<BackupJobInput, "name" | "namespace" | "labels">,
 ): Promise<Pod[]> =>
-  kube.list<Pod>({
-    apiVersion: "v1",
-    kind: "Pod",
-    namespace,
-    labels: { ...labels, "batch.kubernetes.io/job-name": name },
-  });
+  kube.list<Pod>({ ...POD_TYPE, namespace, labels: { ...labels, "batch.kubernetes.io/job-name": name } });
 
 /**
  * Creates the Job if it is missing, and returns the stored object. The ServiceAccount and Secrets are created

@@ -25,6 +25,7 @@ import {
   type ClusterStatusContext,
   type ConditionFinding,
 } from "../../core/reconciler/statusFacts";
+import { POD_TYPE } from "../../core/cluster/objects";
 
 const COMPONENT = "source-watch";
 export const SOURCE_WATCH_HOURS = 24;
@@ -86,11 +87,7 @@ export function buildSourceWatchJob(
 
 export async function observeSourceWatch(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
   const { cluster, kube, name, namespace } = context;
-  const query = {
-    apiVersion: "v1",
-    kind: "Pod",
-    labels: { [LABEL.cluster]: name, [LABEL.component]: COMPONENT },
-  };
+  const query = { ...POD_TYPE, labels: { [LABEL.cluster]: name, [LABEL.component]: COMPONENT } };
   if (!mayOwnAny(context, query)) return {};
   const pods = await kube.list<Pod>({ ...query, namespace });
   const [sourceWrite] = pods.flatMap(({ status }) => {

@@ -3,6 +3,7 @@ import { buildStoreClaimLabel } from "../jobs/sameNode";
 import type { ResolvedBackupStore } from "../jobs/stores";
 import type { KubeObject, Pod } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";
+import { POD_TYPE, PVC_TYPE } from "../../core/cluster/objects";
 
 /** The scheduler sets this annotation when it chooses the node on which to provision the volume. */
 const SELECTED_NODE_ANNOTATION = "volume.kubernetes.io/selected-node";
@@ -18,19 +19,9 @@ export async function findStoreVolumeNode(
 ): Promise<string | undefined> {
   const { singleNodeClaim: name } = resolvedStore;
   if (name === undefined) return undefined;
-  const pods = await kube.list<Pod>({
-    apiVersion: "v1",
-    kind: "Pod",
-    namespace,
-    labels: buildStoreClaimLabel(resolvedStore),
-  });
+  const pods = await kube.list<Pod>({ ...POD_TYPE, namespace, labels: buildStoreClaimLabel(resolvedStore) });
   const user = pods.find(({ spec, status }) => spec?.nodeName !== undefined && status?.phase === "Running");
   if (user) return user.spec?.nodeName;
-  const claim = await kube.get<KubeObject>({
-    apiVersion: "v1",
-    kind: "PersistentVolumeClaim",
-    namespace,
-    name,
-  });
+  const claim = await kube.get<KubeObject>({ ...PVC_TYPE, namespace, name });
   return claim?.metadata.annotations?.[SELECTED_NODE_ANNOTATION];
 }

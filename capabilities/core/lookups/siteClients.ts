@@ -11,9 +11,10 @@ import {
   type WriterRoleResponse,
   type WriterRoleRequest,
 } from "../../../api/wire/site";
-import type { Pod, Secret } from "../../../lib/kube/objects";
-import { decodeSecretValue } from "../cluster/secrets/secrets";
+import type { Pod } from "../../../lib/kube/objects";
+import { readSecret, decodeSecretValue } from "../cluster/secrets/secrets";
 import type { ReconcileContext } from "../reconciler/context";
+import { getInstancePodRef } from "../cluster/objects";
 
 export interface NamespacedClusterName {
   readonly name: string;
@@ -83,13 +84,8 @@ export async function resolvePeerAgent(
   instance: string,
 ): Promise<readonly [AgentAddress, AgentTlsCredentials] | undefined> {
   const [pod, secret] = await Promise.all([
-    kube.get<Pod>({ apiVersion: "v1", kind: "Pod", namespace, name: resourceNames.pod(instance) }),
-    kube.get<Secret>({
-      apiVersion: "v1",
-      kind: "Secret",
-      namespace,
-      name: resourceNames.agentSecret(clusterName),
-    }),
+    kube.get<Pod>(getInstancePodRef(namespace, instance)),
+    readSecret(kube, namespace, resourceNames.agentSecret(clusterName)),
   ]);
   const ip = pod?.status?.podIP;
   const address = getAgentAddress(

@@ -4,13 +4,14 @@
  * a registry that nodes may be unable to reach. The choice is stored in an annotation, which admission also
  * reads. An image from a catalog takes precedence.
  */
-import { ANNOTATION, LABEL } from "../../../api/kinds/labels";
+import { ANNOTATION } from "../../../api/kinds/labels";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { getCurrentAdoptedImage } from "../../../api/mysql/catalog";
 import { readPinnedMysqlRepository } from "../../../api/mysql/images";
-import { toObjectRef, type StatefulSet } from "../../../lib/kube/objects";
+import { toObjectRef } from "../../../lib/kube/objects";
 import { toDefaultedCluster, type DefaultedCluster } from "../cluster/cluster";
 import type { ReconcileDependencies } from "./dependencies";
+import { listInstanceStatefulSets } from "../cluster/objects";
 
 /** Returns the dependencies with this cluster's MySQL image in their settings. */
 export async function withPinnedMysqlImage(
@@ -51,14 +52,7 @@ async function inferRepository(
   { metadata, spec }: DefaultedCluster,
 ): Promise<string | undefined> {
   if (spec.image !== undefined) return undefined;
-  const { name, namespace } = metadata;
-  const labels = { [LABEL.cluster]: name, [LABEL.component]: "instance" };
-  const sets = await kube.list<StatefulSet>({
-    apiVersion: "apps/v1",
-    kind: "StatefulSet",
-    namespace,
-    labels,
-  });
+  const sets = await listInstanceStatefulSets(kube, metadata);
   const images = sets.flatMap((set) => set.spec?.template.spec?.containers ?? []);
   const image = images.find((one) => one.name === "mysql")?.image ?? "";
   return /^(.+):\d+\.\d+$/.exec(image)?.[1];

@@ -15,9 +15,9 @@ import {
 } from "./staleEndpoint";
 import { type KubeClient, KubeError } from "../../../lib/kube/port";
 import { getErrorMessage } from "../../../utils/errorMessage";
+import { POD_TYPE } from "../../core/cluster/objects";
 
 const SLICES = { apiVersion: "discovery.k8s.io/v1", kind: "EndpointSlice" };
-const PODS = { apiVersion: "v1", kind: "Pod" };
 
 const RETRY_DELAY_MS = 5_000;
 
@@ -85,14 +85,14 @@ export class StaleEndpointRemover {
   private async findStale(cluster: string): Promise<StaleEndpoint[]> {
     const [namespace = "", name = ""] = cluster.split("/");
     const { cache, kube } = this.dependencies;
-    const listObjects = async <T extends KubeObject>(kind: typeof PODS): Promise<readonly T[]> => {
+    const listObjects = async <T extends KubeObject>(kind: typeof SLICES): Promise<readonly T[]> => {
       const query = { ...kind, namespace, labels: { [LABEL.cluster]: name } };
       // Objects that do not fit in the cache are listed from the API server.
       return (cache.list(query) as readonly T[] | undefined) ?? kube.list<T>(query);
     };
     const slices = (await listObjects<EndpointSlice>(SLICES)).filter(isAgentWrittenSlice);
     if (slices.length === 0) return [];
-    const pods = new Map((await listObjects<Pod>(PODS)).map((pod) => [pod.metadata.name, pod]));
+    const pods = new Map((await listObjects<Pod>(POD_TYPE)).map((pod) => [pod.metadata.name, pod]));
     return slices.flatMap((slice) =>
       (slice.endpoints ?? []).flatMap((endpoint) => {
         const pod = getEndpointPodName(endpoint);
@@ -140,7 +140,7 @@ export class StaleEndpointRemover {
       endpoints.map(async (endpoint) => {
         const name = getEndpointPodName(endpoint);
         if (name === undefined || !endpoint.addresses.some((one) => addresses.includes(one))) return false;
-        const pod = await kube.get<Pod>({ ...PODS, namespace: ref.namespace, name });
+        const pod = await kube.get<Pod>({ ...POD_TYPE, namespace: ref.namespace, name });
         return getStaleEndpointGraceMs(endpoint, pod) !== undefined;
       }),
     );

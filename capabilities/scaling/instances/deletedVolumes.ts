@@ -2,21 +2,15 @@
  * Detects volumes that were deleted while in use, by `kubectl delete pvc` or by GitOps pruning. Kubernetes
  * keeps them until the pod terminates and cannot undo the deletion, so the next restart would lose the data.
  */
-import { LABEL } from "../../../api/kinds/labels";
 import type { DeclaredMember } from "../../../api/kinds/members";
 import { usesEphemeralStorage } from "../../../api/kinds/ephemeralStorage";
 import { resourceNames } from "../../../api/kinds/names";
 import type { KubeObject, Pod } from "../../../lib/kube/objects";
 import type { ReconcileContext } from "../../core/reconciler/context";
 import { findMemberPod } from "./observe";
-
-const CLAIM = { apiVersion: "v1", kind: "PersistentVolumeClaim" } as const;
+import { PVC_TYPE } from "../../core/cluster/objects";
 
 /** Call this after listing the pods, so that a pod is never compared with its predecessor's volume. */
-export function listClusterVolumeClaims({ kube, namespace, name }: NamedCluster): Promise<KubeObject[]> {
-  return kube.list<KubeObject>({ ...CLAIM, namespace, labels: { [LABEL.cluster]: name } });
-}
-
 type NamedCluster = Pick<ReconcileContext, "kube" | "namespace" | "name">;
 
 /** Returns an empty set for emptyDir storage. */
@@ -33,7 +27,7 @@ export async function findInstancesOnDeletedVolumes(
     const listed = claims.find(({ metadata }) => metadata.name === name);
     // A restored claim may lack the label. A claim whose finalizer was removed manually is gone although its
     // pod still runs.
-    const claim = listed ?? (await kube.get<KubeObject>({ ...CLAIM, namespace, name }));
+    const claim = listed ?? (await kube.get<KubeObject>({ ...PVC_TYPE, namespace, name }));
     return claim === undefined || claim.metadata.deletionTimestamp !== undefined;
   };
   const found = await Promise.all(members.map(async (one) => ((await isDeleted(one)) ? [one.name] : [])));

@@ -13,8 +13,8 @@ import { resolveClusterForGroup, type DefaultedCluster } from "../../core/cluste
 import { mountWritable, type PodVolumes } from "../../core/cluster/pods/volumes";
 import type { TypedKubeObject, KubeObject } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";
+import { PVC_TYPE } from "../../core/cluster/objects";
 
-const CLAIM = { apiVersion: "v1", kind: "PersistentVolumeClaim" } as const;
 const COMPONENT = "extra";
 
 /** A witness writes no logs, so it has no extra volumes. */
@@ -48,7 +48,7 @@ function buildExtraClaims(
   instance: string,
 ): readonly TypedKubeObject<V1PersistentVolumeClaim>[] {
   return listExtraVolumes(spec.storage).map(({ name, size, storageClass }) => ({
-    ...CLAIM,
+    ...PVC_TYPE,
     metadata: {
       name: resourceNames.extraVolume(instance, name),
       namespace: metadata.namespace,
@@ -74,11 +74,11 @@ export async function deleteExtraClaims(
   instance: string,
 ): Promise<void> {
   const found = await kube.list<KubeObject>({
-    ...CLAIM,
+    ...PVC_TYPE,
     namespace,
     labels: buildClaimLabels(name, instance),
   });
   await Promise.all(
-    found.map(({ metadata }) => kube.delete({ ...CLAIM, namespace, name: metadata.name }, metadata.uid)),
+    found.map(({ metadata }) => kube.delete({ ...PVC_TYPE, namespace, name: metadata.name }, metadata.uid)),
   );
 }

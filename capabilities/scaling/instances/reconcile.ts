@@ -27,7 +27,7 @@ import {
   buildVoterDisruptionBudget,
   deleteObsoletePoolBudgets,
 } from "./disruptionBudget";
-import { findInstancesOnDeletedVolumes, listClusterVolumeClaims } from "./deletedVolumes";
+import { findInstancesOnDeletedVolumes } from "./deletedVolumes";
 import { buildMissingExtraClaims } from "./extraVolumes";
 import { findPodPrerequisiteBlocker, type ApplyProblems } from "../../core/reconciler/podBlockers";
 import {
@@ -49,21 +49,27 @@ import { clearTemplateHolds, needsTemplateCheck } from "./pendingTemplates";
 import type { ObservedInstance, StatefulSetUpdate } from "../../core/cluster/instance";
 import { PartialReconcileError } from "../../core/loop/runReconcilers";
 import { type ObservedClusterState, appendNameConflicts } from "../../core/reconciler/observed";
+import {
+  listClusterClaims,
+  listInstanceStatefulSets,
+  getDataClaimRef,
+  POD_TYPE,
+} from "../../core/cluster/objects";
 
 /** Runs after the config reconciler, because the pods record their startup options. */
 export async function reconcileInstances(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
   const { cluster, name, kube, namespace, applier } = context;
   const labels = { [LABEL.cluster]: name, [LABEL.component]: "instance" };
   const [sets, pods] = await Promise.all([
-    kube.list<StatefulSet>({ apiVersion: "apps/v1", kind: "StatefulSet", namespace, labels }),
-    kube.list<Pod>({ apiVersion: "v1", kind: "Pod", namespace, labels }),
+    listInstanceStatefulSets(kube, context),
+    kube.list<Pod>({ ...POD_TYPE, namespace, labels }),
   ]);
   await terminateLingeringPods(context, pods);
   const declared = listDeclaredMembers(cluster);
   // These failures are thrown at the end, so that they block nothing else.
   let deferredError: unknown;
   const defer = (error: unknown): void => void (deferredError ??= error);
-  const claims = await listClusterVolumeClaims(context).catch(defer);
+  const claims = await listClusterClaims(context.kube, context).catch(defer);
   await deleteObsoletePoolBudgets(context).catch(defer);
   const deleted = await findInstancesOnDeletedVolumes(context, claims ? declared : [], {
     pods,
@@ -317,13 +323,7 @@ async function isLeftoverFromScaleIn(
   const controller = getPodControllerUid(name, pods);
   // Leftover pods of a deleted cluster with the same name are irrelevant to an uninitialised cluster.
   if (!initialised || controller === undefined || controller === existing?.metadata.uid) return false;
-  const ref = {
-    apiVersion: "v1",
-    kind: "PersistentVolumeClaim",
-    namespace,
-    name: resourceNames.dataVolume(name),
-  };
-  const claim = await kube.get<KubeObject>(ref);
+  const claim = await kube.get<KubeObject>(getDataClaimRef(namespace, name));
   return claim === undefined || claim.metadata.deletionTimestamp !== undefined;
 }
 

@@ -4,12 +4,11 @@
  * `spec.storage.scaleIn` decides whether the volume is retained.
  */
 import { ANNOTATION, LABEL } from "../../../api/kinds/labels";
-import { resourceNames } from "../../../api/kinds/names";
 import { computeChangePlan, type PlanStepOfKind } from "../../../api/plan/plan";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
 import type { ReconcileContext } from "../../core/reconciler/context";
 import { getIntentEpoch, hasOutdatedIntent } from "../../core/cluster/intent";
-import { toObjectRef, type KubeObject, type KubeObjectRef } from "../../../lib/kube/objects";
+import { toObjectRef, type KubeObject } from "../../../lib/kube/objects";
 import type { ClusterMembers } from "../../core/cluster/members/members";
 import { toPlanMember, selectInstancesByName } from "../../core/cluster/members/planMembers";
 import { releaseVolumeOwnership, type VolumeOwningStatefulSet } from "../../core/cluster/volumes/retention";
@@ -19,6 +18,7 @@ import type { ObservedInstance } from "../../core/cluster/instance";
 import type { ObservedClusterState, ScaleInProgress } from "../../core/reconciler/observed";
 import { describeMembershipWait } from "../../core/cluster/members/votes";
 import { readFencedInstances, formatFenceAnnotation } from "../../../api/kinds/fences";
+import { getDataClaimRef, getStatefulSetRef } from "../../core/cluster/objects";
 
 export async function reconcileScaleIn(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
   await removeStaleFences(context);
@@ -104,13 +104,8 @@ async function removeMember(
   name: string,
   policy: VolumePolicy,
 ): Promise<VolumePolicy | undefined> {
-  const ref: KubeObjectRef = { apiVersion: "apps/v1", kind: "StatefulSet", namespace, name };
-  const claim: KubeObjectRef = {
-    apiVersion: "v1",
-    kind: "PersistentVolumeClaim",
-    namespace,
-    name: resourceNames.dataVolume(name),
-  };
+  const ref = getStatefulSetRef(namespace, name);
+  const claim = getDataClaimRef(namespace, name);
   const set = await kube.get<VolumeOwningStatefulSet>(ref);
   const clusterName = cluster.metadata.name;
   // The StatefulSet must have the cluster's label. Its claim counts as the cluster's even without one, as

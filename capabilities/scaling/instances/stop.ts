@@ -1,10 +1,10 @@
 /** Implements `spec.stopped`, in the order that cluster/stopOrder.ts decides. The volumes are kept. */
 import type { ReconcileContext } from "../../core/reconciler/context";
-import type { KubeObjectRef } from "../../../lib/kube/objects";
 import { deleteClusterEndpointSlices } from "../../core/cluster/lifecycle/teardown";
 import { describeDisruptionWait } from "../../core/reconciler/disruption";
 import type { ObservedClusterState } from "../../core/reconciler/observed";
 import { decideNextStopStep, buildStopRequest } from "../../core/cluster/lifecycle/stopOrder";
+import { getStatefulSetRef } from "../../core/cluster/objects";
 
 export async function reconcileClusterStop(
   context: ReconcileContext,
@@ -22,7 +22,7 @@ export async function reconcileClusterStop(
   const earlier = describeDisruptionWait(disruption);
   if (earlier !== undefined) return { stop: { waitsFor: earlier } };
   for (const name of step.instances) {
-    const ref: KubeObjectRef = { apiVersion: "apps/v1", kind: "StatefulSet", namespace, name };
+    const ref = getStatefulSetRef(namespace, name);
     await kube.patch(ref, { spec: { replicas: 0 } });
     // If the cluster is started again right away, the identical StatefulSet must still be applied.
     applier.forget({ ...ref, metadata: { name, namespace } });

@@ -12,6 +12,7 @@ import type { ReconcileContext } from "../../core/reconciler/context";
 import type { ObservedClusterState } from "../../core/reconciler/observed";
 import { buildPodPlanStates } from "../../core/restarts/restarts";
 import { decidePodResizeStep } from "./decide";
+import { getInstancePodRef, getStatefulSetRef } from "../../core/cluster/objects";
 
 /** A failure reason is embedded in other messages, so it is kept short. */
 const MAX_REASON_LENGTH = 300;
@@ -58,7 +59,7 @@ async function advance(context: ReconcileContext, instance: ObservedInstance): P
 /** Returns what the resize waits for next. Throws if the API server is unavailable or reports a conflict. */
 async function requestResize(context: ReconcileContext, instance: ObservedInstance): Promise<string> {
   const { name, pendingResize } = instance;
-  const pod = { apiVersion: "v1", kind: "Pod", namespace: context.namespace, name: resourceNames.pod(name) };
+  const pod = getInstancePodRef(context.namespace, name);
   try {
     await context.kube.resize(pod, { name: "mysql", resources: pendingResize?.desired ?? {} });
   } catch (error) {
@@ -85,6 +86,6 @@ async function recordResize(
     ...outcome,
   };
   const annotations = { [ANNOTATION.resize]: JSON.stringify(known) };
-  const set = { apiVersion: "apps/v1", kind: "StatefulSet", namespace, name };
+  const set = getStatefulSetRef(namespace, name);
   await kube.patch(set, { metadata: { annotations } });
 }

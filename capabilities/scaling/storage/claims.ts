@@ -4,7 +4,6 @@
  */
 import { usesEphemeralStorage } from "../../../api/kinds/ephemeralStorage";
 import { ANNOTATION } from "../../../api/kinds/labels";
-import { resourceNames } from "../../../api/kinds/names";
 import { toObjectRef, type StatefulSet } from "../../../lib/kube/objects";
 import type { ObservedInstance } from "../../core/cluster/instance";
 import {
@@ -26,9 +25,9 @@ import type { ReconcileContext } from "../../core/reconciler/context";
 import type { ObservedClusterState } from "../../core/reconciler/observed";
 import type { Reconciler } from "../../core/reconciler/reconciler";
 import { PartialReconcileError } from "../../core/loop/runReconcilers";
-import { PVC_TYPE } from "./observe";
 import type { VolumeClaim } from "./volume";
 import { bindExtraClaim, PROVISIONING_TIMEOUT_MS } from "./volumeTrial";
+import { getInstancePodRef, getStatefulSetRef, PVC_TYPE } from "../../core/cluster/objects";
 
 /** The instances reconciler reports `claimProblem`, ahead of the scheduling failure that it causes. */
 export const claimsReconciler: Reconciler = {
@@ -215,7 +214,7 @@ async function repairDataClaim(
 ): Promise<void> {
   const { kube, namespace, disruption } = context;
   if (disruption.inProgress !== undefined || target?.isRevisionObserved !== true) return;
-  const set = await kube.get<StatefulSet>({ apiVersion: "apps/v1", kind: "StatefulSet", namespace, name });
+  const set = await kube.get<StatefulSet>(getStatefulSetRef(namespace, name));
   if (!set || set.metadata.deletionTimestamp !== undefined) return;
   const claim = findClaim(context, request);
   if (isTemplateSuperseded(context, set, request)) {
@@ -226,8 +225,7 @@ async function repairDataClaim(
   }
   if (!claim || !isReplaceable(context, claim, request)) return;
   await deleteUnboundClaim(context, claim);
-  if (pod)
-    await kube.delete({ apiVersion: "v1", kind: "Pod", namespace, name: resourceNames.pod(name) }, pod.uid);
+  if (pod) await kube.delete(getInstancePodRef(namespace, name), pod.uid);
 }
 
 /** A template that works is kept while the spec names a missing class. */

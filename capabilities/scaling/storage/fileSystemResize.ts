@@ -6,10 +6,10 @@
 import { getErrorMessage } from "../../../utils/errorMessage";
 import { canonicaliseQuantity } from "../../../api/kinds/quantity";
 import { ANNOTATION } from "../../../api/kinds/labels";
-import { resourceNames } from "../../../api/kinds/names";
 import type { Pod } from "../../../lib/kube/objects";
 import type { ReconcileContext } from "../../core/reconciler/context";
 import type { ObservedVolume } from "./volume";
+import { getInstancePodRef } from "../../core/cluster/objects";
 
 /** Returns the annotation for each instance that has a pending file system resize. Pure. */
 export function buildVolumeResizeAnnotations(
@@ -31,7 +31,7 @@ export async function triggerFileSystemResizes(
   volumes: readonly ObservedVolume[],
 ): Promise<void> {
   const calls = [...buildVolumeResizeAnnotations(volumes)].map(async ([instance, annotation]) => {
-    const ref = { apiVersion: "v1", kind: "Pod", namespace, name: resourceNames.pod(instance) };
+    const ref = getInstancePodRef(namespace, instance);
     const pod = await kube.get<Pod>(ref);
     if (pod === undefined || pod.metadata.annotations?.[ANNOTATION.pendingExpansion] === annotation) return;
     await kube.patch(ref, { metadata: { annotations: { [ANNOTATION.pendingExpansion]: annotation } } });

@@ -30,6 +30,7 @@ import { needsVolumeReplacement } from "./status";
 import type { ObservedVolume } from "./volume";
 import type { VolumeSizePlan } from "./desiredSize";
 import { deleteVolumeTrials, tryDataVolume } from "./volumeTrial";
+import { getDataClaimRef, getStatefulSetRef } from "../../core/cluster/objects";
 
 /**
  * Returns the StorageClass that a volume must move to, if any. Only a spec change (template.ts) triggers a
@@ -167,7 +168,7 @@ async function deleteClaim(
 ): Promise<Pick<VolumeState, "waitsFor" | "problem" | "storageClass">> {
   const { name, group } = instance;
   const { kube, namespace, cluster } = context;
-  const set = await kube.get<StatefulSet>({ apiVersion: "apps/v1", kind: "StatefulSet", namespace, name });
+  const set = await kube.get<StatefulSet>(getStatefulSetRef(namespace, name));
   const own = resolveClusterForMember(cluster, { name, group });
   if (set === undefined || isClaimTemplateOutdated(set, own) || isTemplateTooLarge(set, next))
     return { waitsFor: `StatefulSet ${name} to be recreated` };
@@ -176,12 +177,7 @@ async function deleteClaim(
     (await checkReplacement(context, instance, { replacesVolume: true })) ??
     (await tryDataVolume(context, instance, set.spec?.volumeClaimTemplates?.[0]?.spec));
   if (hold) return { waitsFor: hold.waitsFor, problem: hold.problem };
-  const ref = {
-    apiVersion: "v1",
-    kind: "PersistentVolumeClaim",
-    namespace,
-    name: resourceNames.dataVolume(name),
-  };
+  const ref = getDataClaimRef(namespace, name);
   const claim = await kube.get<KubeObject>(ref);
   if (claim) await kube.delete(ref, claim.metadata.uid);
   // The status no longer shows the old class, so that the plan of a revert counts this volume.

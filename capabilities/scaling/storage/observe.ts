@@ -27,8 +27,7 @@ import {
   type VolumeSizePlan,
   type VolumeSizePolicy,
 } from "./desiredSize";
-
-export const PVC_TYPE = { apiVersion: "v1", kind: "PersistentVolumeClaim" } as const;
+import { getStatefulSetRef, POD_TYPE, PVC_TYPE } from "../../core/cluster/objects";
 
 type MemberStatuses = ReadonlyMap<string, MemberStatus>;
 
@@ -42,7 +41,7 @@ async function queryMembers(context: ReconcileContext): Promise<MemberStatuses> 
   const { credentials } = observed;
   if (!credentials) return new Map();
   const labels = { [LABEL.cluster]: name, [LABEL.component]: "instance" };
-  const pods = await kube.list<Pod>({ apiVersion: "v1", kind: "Pod", namespace, labels });
+  const pods = await kube.list<Pod>({ ...POD_TYPE, namespace, labels });
   const queryMember = async (member: DeclaredMember): Promise<[string, MemberStatus][]> => {
     const pod = pods.find(({ metadata }) => metadata.name === resourceNames.pod(member.name));
     const ip = pod?.status?.podIP;
@@ -156,8 +155,7 @@ async function isClassChangePending(
 ): Promise<boolean> {
   const { storageClass } = own.spec.storage;
   if (storageClass === undefined || storageClass === volume.storageClass) return false;
-  const ref = { apiVersion: "apps/v1", kind: "StatefulSet", namespace, name: volume.instance };
-  const set = await kube.get<StatefulSet>(ref);
+  const set = await kube.get<StatefulSet>(getStatefulSetRef(namespace, volume.instance));
   return set !== undefined && getChangedStorageClass(set, own) !== undefined;
 }
 

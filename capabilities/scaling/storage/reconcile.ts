@@ -13,7 +13,7 @@ import type { StorageClass } from "../../core/cluster/volumes/volumeProvisioning
 import type { ReconcileContext } from "../../core/reconciler/context";
 import type { ObservedClusterState, VolumeState } from "../../core/reconciler/observed";
 import { PartialReconcileError } from "../../core/loop/runReconcilers";
-import { PVC_TYPE, observeVolumes } from "./observe";
+import { observeVolumes } from "./observe";
 import { holdImpossibleReplacements, replaceNextVolume } from "./move";
 import { triggerFileSystemResizes } from "./fileSystemResize";
 import { applyVolumeExpansionLimits, type VolumeExpansionLimits } from "./expansionLimits";
@@ -21,6 +21,7 @@ import { updateVolumeClaimTemplates } from "./template";
 import { getSpecSizeToRecord } from "./shrink";
 import { isVolumeOnSharedDisk, type VolumeClaim, type ObservedVolume } from "./volume";
 import { parseVolumeSizePolicy, type VolumeSizePlan } from "./desiredSize";
+import { PVC_TYPE } from "../../core/cluster/objects";
 
 export async function reconcileStorage(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
   // If the cluster is paused or invalid, or its pods were not observed, only nearly full volumes are

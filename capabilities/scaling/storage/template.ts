@@ -16,6 +16,7 @@ import type { VolumeState } from "../../core/reconciler/observed";
 import { getChangedStorageClass, getTemplateStorageClass } from "./move";
 import { toObjectRef, type KubeObject, type Pod, type StatefulSet } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";
+import { POD_TYPE, getStatefulSetRef, PVC_TYPE } from "../../core/cluster/objects";
 
 /** Recreates at most one StatefulSet per reconcile. Call this after observing the volumes. */
 export async function updateVolumeClaimTemplates(
@@ -28,7 +29,7 @@ export async function updateVolumeClaimTemplates(
   for (const instance of (observed.instances ?? []).filter(isIdle)) {
     const group = resolveClusterForMember(cluster, instance);
     if (instance.storedStatefulSet && isTemplateCurrent(instance.storedStatefulSet, group)) continue;
-    const ref = { apiVersion: "apps/v1", kind: "StatefulSet", namespace, name: instance.name };
+    const ref = getStatefulSetRef(namespace, instance.name);
     const set = await kube.get<StatefulSet>(ref);
     if (set === undefined || set.metadata.deletionTimestamp !== undefined) continue;
     if (await renewTemplate(context, set, group)) return;
@@ -49,12 +50,7 @@ async function renewTemplate(
 ): Promise<boolean> {
   if (isTemplateCurrent(set, group)) return false;
   const name = resourceNames.dataVolume(set.metadata.name);
-  const claim = await kube.get<KubeObject>({
-    apiVersion: "v1",
-    kind: "PersistentVolumeClaim",
-    namespace,
-    name,
-  });
+  const claim = await kube.get<KubeObject>({ ...PVC_TYPE, namespace, name });
   if (claim === undefined) return true;
   // After a cancelled move, the next volume must not be created on the abandoned class.
   const isCancelled = isClassRemoved(set, group) && isMarkedForMove(claim);
@@ -78,12 +74,7 @@ async function renewTemplate(
  */
 async function copyResizeRecordToPod(kube: KubeClient, set: StatefulSet): Promise<void> {
   const { name, namespace } = set.metadata;
-  const pod = await kube.get<Pod>({
-    apiVersion: "v1",
-    kind: "Pod",
-    namespace,
-    name: resourceNames.pod(name),
-  });
+  const pod = await kube.get<Pod>({ ...POD_TYPE, namespace, name: resourceNames.pod(name) });
   if (!pod) return;
   const record = set.metadata.annotations?.[ANNOTATION.resize];
   const annotations = {

@@ -4,7 +4,7 @@
  */
 import { createHash } from "node:crypto";
 import { readForcedDemotion } from "../../../api/kinds/deposed";
-import { ANNOTATION, LABEL, buildClusterLabels } from "../../../api/kinds/labels";
+import { ANNOTATION, buildClusterLabels } from "../../../api/kinds/labels";
 import { collectRequestedOptions } from "../../../api/plan/effectiveOptions";
 import { INSTANCES_GROUP, listDeclaredMembers, type PodTemplateGroup } from "../../../api/kinds/members";
 import { getMysqlMemoryBytes } from "../../../api/kinds/mysqlcluster";
@@ -17,10 +17,11 @@ import { getContainerMemoryBytes } from "../../../api/plan/resize";
 import { isTemplateHeld } from "../../core/cluster/pods/heldTemplate";
 import { getRequestedPodResources } from "../../core/cluster/pods/podResize";
 import type { ReconcileContext } from "../../core/reconciler/context";
-import { buildClusterOwnerReference, type KubeObject, type StatefulSet } from "../../../lib/kube/objects";
+import { buildClusterOwnerReference, type KubeObject } from "../../../lib/kube/objects";
 import { CACHED_FILE_OPTIONS_KEY, MY_CNF_KEY, getPoolMyCnfKey } from "../../core/cluster/options/configFiles";
 import { computeEffectiveOptions, renderMyCnf, type MyCnfOptions } from "../../core/cluster/options/myCnf";
 import { type ObservedClusterState, appendNameConflicts } from "../../core/reconciler/observed";
+import { listInstanceStatefulSets } from "../../core/cluster/objects";
 
 export interface ConfigMap extends KubeObject {
   readonly data: Readonly<Record<string, string>>;
@@ -100,13 +101,7 @@ async function readHeldMemoryBytes({
   name,
   namespace,
 }: ReconcileContext): Promise<Map<string, number>> {
-  const labels = { [LABEL.cluster]: name, [LABEL.component]: "instance" };
-  const sets = await kube.list<StatefulSet>({
-    apiVersion: "apps/v1",
-    kind: "StatefulSet",
-    namespace,
-    labels,
-  });
+  const sets = await listInstanceStatefulSets(kube, { name, namespace });
   const bytesByOptionSet = new Map<string, number>();
   for (const { metadata, spec } of sets.filter(isTemplateHeld)) {
     const member = listDeclaredMembers(cluster).find((one) => one.name === metadata.name);

@@ -20,6 +20,7 @@ import { formatRfc3339 } from "../../../lib/kube/time";
 import type { RolloutPacing } from "./pacing";
 import { checkReplacement, getTemplateHold } from "../../core/restarts/preflight/check";
 import { deleteTrialPods } from "../../core/restarts/preflight/trial";
+import { getInstancePodRef } from "../../core/cluster/objects";
 
 type StepResult = Pick<
   RolloutProgress,
@@ -115,12 +116,7 @@ async function restartNext(context: ReconcileContext): Promise<StepResult | unde
       const hold = await runPreflight(context, step.instance);
       if (hold) return hold;
       const { name, pod } = step.instance;
-      const ref = {
-        apiVersion: "v1",
-        kind: "Pod",
-        namespace: context.namespace,
-        name: resourceNames.pod(name),
-      };
+      const ref = getInstancePodRef(context.namespace, name);
       // On SIGTERM, the agent transfers leadership if it has it, and then stops mysqld.
       await context.kube.delete(ref, pod?.uid);
       return { restarted: { name, reason: step.reason } };

@@ -18,19 +18,16 @@ import { parseOptionsJson, STARTUP_OPTIONS_ANNOTATION } from "../options/startup
 import type { ControllerSettings } from "../settings";
 import type { KubeObject, StatefulSet } from "../../../../lib/kube/objects";
 import type { KubeClient } from "../../../../lib/kube/port";
+import { listClusterClaims, listInstanceStatefulSets } from "../objects";
 
 /** Returns the cluster as it was when its StatefulSets were applied, or undefined if there are none. */
 export async function readPreviousCluster(
   { kube, settings }: { readonly kube: KubeClient; readonly settings: Pick<ControllerSettings, "images"> },
   cluster: MySQLCluster,
 ): Promise<MySQLCluster | undefined> {
-  const { name, namespace } = cluster.metadata;
-  const labels = { [LABEL.cluster]: name, [LABEL.component]: "instance" };
-  const kind = { apiVersion: "apps/v1", kind: "StatefulSet", namespace };
-  const volumes = { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace };
-  const statefulSets = await kube.list<StatefulSet>({ ...kind, labels });
+  const statefulSets = await listInstanceStatefulSets(kube, cluster.metadata);
   if (statefulSets.length === 0) return undefined;
-  const claims = await kube.list<KubeObject>({ ...volumes, labels: { [LABEL.cluster]: name } });
+  const claims = await listClusterClaims(kube, cluster.metadata);
   return reconstructPreviousCluster(cluster, { statefulSets, claims }, settings.images.engine);
 }
 

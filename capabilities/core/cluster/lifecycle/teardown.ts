@@ -24,6 +24,7 @@ import {
 import { type KubeObject, toObjectRef, type Secret } from "../../../../lib/kube/objects";
 import { patchSecret, readClusterSecrets } from "../secrets/secrets";
 import type { KubeClient } from "../../../../lib/kube/port";
+import { listClusterClaims, listInstanceStatefulSets, POD_TYPE } from "../objects";
 
 /** A pod on a lost node never terminates, and must not block the teardown forever. */
 const POD_TERMINATION_TIMEOUT_MS = 180_000;
@@ -37,23 +38,19 @@ export async function tearDownCluster(
   const { name, namespace, finalizers = [], resourceVersion } = cluster.metadata;
   if (!finalizers.includes(CLEANUP_FINALIZER) || isDeletionDeferred(cluster)) return true;
   if (isAwaitingFinalArchive(cluster)) return false;
-  const labels = { [LABEL.cluster]: name, [LABEL.component]: "instance" };
-  const sets = await kube.list<VolumeOwningStatefulSet>({
-    apiVersion: "apps/v1",
-    kind: "StatefulSet",
-    namespace,
-    labels,
-  });
+  const sets = await listInstanceStatefulSets<VolumeOwningStatefulSet>(kube, cluster.metadata);
   const isKept = cluster.spec.deletion.volumes === "retain";
-  if (isKept && (await releaseVolumeOwnership(kube, sets, await listClaims(kube, cluster)))) return false;
+  if (isKept && (await releaseVolumeOwnership(kube, sets, await listClusterClaims(kube, cluster.metadata))))
+    return false;
   await Promise.all(sets.map((set) => kube.delete(toObjectRef(set))));
-  const pods = await kube.list<KubeObject>({ apiVersion: "v1", kind: "Pod", namespace, labels });
+  const labels = { [LABEL.cluster]: name, [LABEL.component]: "instance" };
+  const pods = await kube.list<KubeObject>({ ...POD_TYPE, namespace, labels });
   const waitedMs = now.getTime() - getTeardownStartMs(cluster);
   // A primary publishes once more as it shuts down, which would recreate slices that were deleted earlier.
   if (sets.length + pods.length > 0 && waitedMs < POD_TERMINATION_TIMEOUT_MS) return false;
   await deleteClusterEndpointSlices(kube, cluster);
   if (isKept) {
-    await protectVolumesFromPruning(kube, await listClaims(kube, cluster));
+    await protectVolumesFromPruning(kube, await listClusterClaims(kube, cluster.metadata));
     await retainSecrets(kube, cluster);
   } else if ((await removeData(kube, cluster)) > 0 && waitedMs < POD_TERMINATION_TIMEOUT_MS) return false;
   const rest = finalizers.filter((finalizer) => finalizer !== CLEANUP_FINALIZER);
@@ -105,21 +102,14 @@ async function retainSecrets(kube: KubeClient, cluster: DefaultedCluster): Promi
  * removed instances, which no StatefulSet's retention policy covers. Returns the number of remaining volumes.
  */
 async function removeData(kube: KubeClient, cluster: DefaultedCluster): Promise<number> {
-  await Promise.all((await listClaims(kube, cluster)).map((claim) => kube.delete(toObjectRef(claim))));
-  const left = (await listClaims(kube, cluster)).length;
+  const claims = await listClusterClaims(kube, cluster.metadata);
+  await Promise.all(claims.map((claim) => kube.delete(toObjectRef(claim))));
+  const left = (await listClusterClaims(kube, cluster.metadata)).length;
   if (left === 0)
     await Promise.all(
       (await readRetainedSecrets(kube, cluster)).map((secret) => kube.delete(toObjectRef(secret))),
     );
   return left;
-}
-
-function listClaims(
-  kube: KubeClient,
-  { metadata: { name, namespace } }: DefaultedCluster,
-): Promise<KubeObject[]> {
-  const kind = { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace };
-  return kube.list<KubeObject>({ ...kind, labels: { [LABEL.cluster]: name } });
 }
 
 async function readRetainedSecrets(kube: KubeClient, cluster: DefaultedCluster): Promise<Secret[]> {

@@ -16,11 +16,12 @@ import { findOptionEntry, toBareOptionName } from "../../../../api/mysql/options
 import { describeOptionPathProblem } from "../../../../api/plan/pathOptions";
 import { isRedundantOption } from "../../../../api/mysql/redundantOptions";
 import { getMysqlSeriesName } from "../../../../api/mysql/versions";
-import type { KubeObject, Secret, StatefulSet } from "../../../../lib/kube/objects";
+import type { KubeObject, Secret } from "../../../../lib/kube/objects";
 import type { KubeClient } from "../../../../lib/kube/port";
 import type { DefaultedCluster, OptionFileReport } from "../cluster";
 import { CACHED_FILE_OPTIONS_KEY } from "./configFiles";
 import { parseOptionsJson, STARTUP_OPTIONS_ANNOTATION } from "./startupOptions";
+import { listInstanceStatefulSets } from "../objects";
 
 type OptionValues = Readonly<Record<string, MysqlOptionValue>>;
 type OptionFileSource = NonNullable<DefaultedCluster["spec"]["configFrom"]>[number];
@@ -124,9 +125,7 @@ async function readStartupOptions(
   kube: Pick<KubeClient, "list">,
   { metadata }: DefaultedCluster,
 ): Promise<OptionValues | undefined> {
-  const labels = { [LABEL.cluster]: metadata.name, [LABEL.component]: "instance" };
-  const kind = { apiVersion: "apps/v1", kind: "StatefulSet", namespace: metadata.namespace };
-  const sets = await kube.list<StatefulSet>({ ...kind, labels });
+  const sets = await listInstanceStatefulSets(kube, metadata);
   const own = sets.find((set) => (set.metadata.labels?.[LABEL.pool] ?? INSTANCES_GROUP) === INSTANCES_GROUP);
   return parseOptionsJson(own?.spec?.template.metadata?.annotations?.[STARTUP_OPTIONS_ANNOTATION]);
 }

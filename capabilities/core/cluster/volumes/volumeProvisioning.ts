@@ -1,6 +1,5 @@
 /** Predicts whether Kubernetes can provision the volumes that the spec requests (ADR 0051). */
 import type { V1PersistentVolumeClaim } from "@kubernetes/client-node";
-import { LABEL } from "../../../../api/kinds/labels";
 import { INSTANCES_GROUP, WITNESS_GROUP } from "../../../../api/kinds/members";
 import { parseInstanceOrdinal, resourceNames } from "../../../../api/kinds/names";
 import { parseQuantity, parseQuantityNanos } from "../../../../api/kinds/quantity";
@@ -12,6 +11,7 @@ import { resolveClusterForMember, type DefaultedCluster } from "../cluster";
 import { computeNewVolumeSize } from "./dataClaim";
 import type { ObservedInstance } from "../instance";
 import { findQuotaShortage, isScopedQuota, type QuotaCharge, type ResourceQuota } from "./resourceQuota";
+import { listClusterClaims } from "../objects";
 
 type Claim = KubeObject & Pick<V1PersistentVolumeClaim, "spec" | "status">;
 type Member = Pick<ObservedInstance, "name" | "group">;
@@ -45,12 +45,7 @@ export async function readStorageEnvironment(
       .list<StorageClass>({ apiVersion: "storage.k8s.io/v1", kind: "StorageClass" })
       .catch(emptyIfForbidden),
     kube.list<ResourceQuota>({ apiVersion: "v1", kind: "ResourceQuota", namespace }).catch(emptyIfForbidden),
-    kube.list<Claim>({
-      apiVersion: "v1",
-      kind: "PersistentVolumeClaim",
-      namespace,
-      labels: { [LABEL.cluster]: name },
-    }),
+    listClusterClaims<Claim>(kube, { name, namespace }),
   ]);
   return { classes, quotas, claims };
 }

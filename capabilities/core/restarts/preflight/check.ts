@@ -19,6 +19,7 @@ import type {
 import { checkScheduling } from "./scheduling";
 import { changesPlacement, changesStartup, runTrial } from "./trial";
 import { buildTrialPod, type OptionChange } from "./trialPod";
+import { getInstancePodRef, getStatefulSetRef } from "../../cluster/objects";
 
 interface CheckRequest extends Replacement {
   /** The claims that get new volumes, so that their current location does not restrict the pod. */
@@ -43,7 +44,7 @@ export async function checkReplacement(
   const { name } = instance;
   if (cluster.spec.update.preflight === "none" || !isRunningMysql(instance)) return undefined;
   if (instance.target?.pendingUpdate) return getTemplateHold(context, instance);
-  const set = await kube.get<StatefulSet>({ apiVersion: "apps/v1", kind: "StatefulSet", namespace, name });
+  const set = await kube.get<StatefulSet>(getStatefulSetRef(namespace, name));
   const replacedClaims = replacesVolume ? [resourceNames.dataVolume(name)] : [];
   return checkStatefulSet(context, instance, { set, replacedClaims });
 }
@@ -66,12 +67,7 @@ export async function checkStatefulSet(
 ): Promise<PreflightHold | undefined> {
   const { kube, namespace } = context;
   const { name } = instance;
-  const current = await kube.get<PodWithSpec>({
-    apiVersion: "v1",
-    kind: "Pod",
-    namespace,
-    name: resourceNames.pod(name),
-  });
+  const current = await kube.get<PodWithSpec>(getInstancePodRef(namespace, name));
   if (!current) return { waitsFor: `the pod of ${name} to be recreated` };
   if (!set?.spec) return { waitsFor: `StatefulSet ${name} to be created` };
   const pod = instantiate(set.spec.template, current);
