@@ -21,6 +21,9 @@ import type { ReconcileContext } from "../core/reconciler/context";
 import { SOURCE_WATCH_HOURS, startSourceWatch } from "../backup/jobs/sourceWatch";
 import { buildClusterRef, createOwnPrimaryClient } from "../core/lookups/siteClients";
 import {
+  acceptsWrites,
+  buildRefusedOutcome,
+  isEveryStepPending,
   getPreOperationValue,
   buildCancelledOutcome,
   buildFailedOutcome,
@@ -31,7 +34,12 @@ import {
   type OperationSituation,
 } from "./decision";
 import { describePossibleDataLoss } from "./lostSite";
-import type { OperationStatus, OperationStepState } from "./status";
+import {
+  type StepPhase,
+  MAX_STEP_MESSAGE_LENGTH,
+  type OperationStatus,
+  type OperationStepState,
+} from "./status";
 
 const CUTOVER_STEP = "cut over";
 /** The key in `status.before` for the external server's name. */
@@ -40,11 +48,10 @@ const SOURCE_KEY = "outside";
 const CATCH_UP_MS = 5_000;
 /** The longest GTID set that is printed in full. */
 const MAX_GTID_TEXT_LENGTH = 200;
-const MAX_STEP_MESSAGE_LENGTH = 1_000;
 
 type Effect = "check" | "wait" | "force" | "stop" | "finish";
 
-const buildStep = (phase: OperationStepState["phase"], risk?: string): readonly OperationStepState[] => [
+const buildStep = (phase: StepPhase, risk?: string): readonly OperationStepState[] => [
   { name: CUTOVER_STEP, phase, message: risk },
 ];
 /**
@@ -55,8 +62,6 @@ const getRecordedRisk = (situation: OperationSituation): string | undefined =>
   findRecordedStep(situation, CUTOVER_STEP)?.message;
 const getSourceName = (situation: OperationSituation): string =>
   getPreOperationValue(situation, SOURCE_KEY) ?? "";
-const acceptsWrites = ({ members }: OperationSituation): boolean =>
-  members.leader?.site?.phase === SITE_PHASE.writer;
 
 export const isMigrationCutover = ({ before }: OperationStatus): boolean =>
   before?.[SOURCE_KEY] !== undefined;
@@ -80,7 +85,7 @@ export const migrationCutoverProcedure: OperationProcedure<object, Effect> = {
       effect: mode === "forced" ? "force" : "wait",
     };
   },
-  canEndImmediately: ({ steps = [] }) => steps.every(({ phase }) => phase === "Pending"),
+  canEndImmediately: isEveryStepPending,
   cancel: (situation) =>
     acceptsWrites(situation)
       ? migrationCutoverProcedure.decideNext(situation)
@@ -234,7 +239,7 @@ async function checkReadiness({
     ...obstacles,
   ];
   if (problems.length > 0)
-    return { steps: buildStep("Skipped"), finalOutcome: buildFailedOutcome(problems.join(" "), "Refused") };
+    return { steps: buildStep("Skipped"), finalOutcome: buildRefusedOutcome(problems.join(" ")) };
   const caughtUp = `It has applied every transaction that ${getSourceName(situation)} had when the check began. To compare all rows with that server, run a verify operation.`;
   const next = open === undefined ? [] : [`A promotion would wait for ${open}.`];
   const result = [`${situation.cluster.metadata.name} can be promoted.`, caughtUp, ...next, ...notes];
@@ -265,7 +270,7 @@ async function forceCutover({
   const source = getSourceName(situation);
   const refused = (reason: string): OperationDecision<Effect> => ({
     steps: buildStep("Skipped"),
-    finalOutcome: buildFailedOutcome(reason, "Refused"),
+    finalOutcome: buildRefusedOutcome(reason),
   });
   const { status, outside, gtids } = await sendToPrimary({ do: WRITER_ACTION.queryExternal, check: false });
   if (status.phase !== SITE_PHASE.replica || !members.leader)

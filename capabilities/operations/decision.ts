@@ -10,6 +10,7 @@ import {
 } from "./status";
 import type { ObservedInstance } from "../core/cluster/instance";
 import type { ClusterMembers } from "../core/cluster/members/members";
+import { SITE_PHASE } from "../../api/wire/site";
 
 /** The observed state that is available to every operation type. */
 export interface OperationSituation {
@@ -87,6 +88,19 @@ export interface OperationProcedure<Facts extends object = object, Effect = unkn
   ): Promise<OperationDecision<Effect> | undefined>;
 }
 
+/** Forwards every call that has a situation to the procedure that `select` chooses for it. */
+export const delegateToProcedure = (
+  select: (situation: OperationSituation) => OperationProcedure,
+): Omit<OperationProcedure, "canEndImmediately"> => ({
+  readFacts: async (context, situation) => (await select(situation).readFacts?.(context, situation)) ?? {},
+  begin: (situation) => select(situation).begin(situation),
+  decideNext: (situation) => select(situation).decideNext(situation),
+  cancel: (situation) => select(situation).cancel(situation),
+  onTimeout: (situation, outcome) => select(situation).onTimeout?.(situation, outcome) ?? {},
+  applyEffect: async (context, situation, effect) =>
+    select(situation).applyEffect?.(context, situation, effect),
+});
+
 export type ProceduresByOperationType = Readonly<Partial<Record<string, OperationProcedure>>>;
 
 export type OperationStartDecision =
@@ -97,6 +111,8 @@ export const buildFailedOutcome = (
   result: string,
   reason: OperationOutcome["reason"] = "Error",
 ): OperationOutcome => ({ phase: "Failed", reason, result });
+export const buildRefusedOutcome = (result: string): OperationOutcome =>
+  buildFailedOutcome(result, "Refused");
 export const buildSucceededOutcome = (result: string): OperationOutcome => ({ phase: "Succeeded", result });
 export const buildCancelledOutcome = (result: string): OperationOutcome => ({
   phase: "Cancelled",
@@ -130,6 +146,23 @@ export function findRecordedStep({ operation }: OperationSituation, name: string
   return operation.status?.steps?.find((step) => step.name === name);
 }
 
+export const isEveryStepPending = ({ steps = [] }: OperationStatus): boolean =>
+  steps.every(({ phase }) => phase === "Pending");
+
+export const markStepSucceeded = (name: string, steps: readonly OperationStepState[]): OperationStepState[] =>
+  steps.map((step) => (step.name === name ? { ...step, phase: "Succeeded" } : step));
+
+/** Returns the source that a promotion recorded when it started, or else the current one. */
+export const getSourceClusterName = (situation: OperationSituation): string =>
+  getPreOperationValue(situation, "source") ?? situation.cluster.status?.replicaOf?.source ?? "";
+
+/** For a cluster that replicates from another, or used to: whether it has become the writer. */
+export const acceptsWrites = ({ members }: OperationSituation): boolean =>
+  members.leader?.site?.phase === SITE_PHASE.writer;
+
+export const listDataInstances = ({ members }: OperationSituation): readonly ObservedInstance[] =>
+  members.all.filter(({ kind }) => kind !== "witness");
+
 /** Returns a `waitsFor` phrase for an instance that is not ready, or undefined if it is ready. */
 export function describeReadinessWait(
   instance: ObservedInstance,
@@ -138,3 +171,10 @@ export function describeReadinessWait(
   const reason = members.findHealthProblem(instance);
   return reason && `${instance.name} to become ready (${reason})`;
 }
+
+/** Returns a `waitsFor` phrase for the first of the instances that is not ready. */
+export const findReadinessWait = (
+  instances: readonly ObservedInstance[],
+  situation: OperationSituation,
+): string | undefined =>
+  instances.map((one) => describeReadinessWait(one, situation)).find((reason) => reason !== undefined);

@@ -2,10 +2,9 @@
  * Failover while the cluster has quorum. The members elect a primary automatically. If `failover.auto` is
  * false, the operation sets it to true for the duration of the election.
  */
-import { toObjectRef } from "../../lib/kube/objects";
 import { formatTermPhrase } from "../core/cluster/members/leadership";
-import type { ReconcileContext } from "../core/reconciler/context";
 import {
+  isEveryStepPending,
   getPreOperationValue,
   buildCancelledOutcome,
   buildSucceededOutcome,
@@ -13,6 +12,7 @@ import {
   type OperationProcedure,
   type OperationSituation,
 } from "./decision";
+import { patchClusterSpec } from "./store";
 
 export const ELECT_PRIMARY_STEP = "elect a primary";
 const AUTO_FAILOVER_KEY = "failover.auto";
@@ -48,7 +48,7 @@ export const electionProcedure: OperationProcedure<object, SetAutoFailover> = {
     if (!cluster.spec.failover.auto) return { steps, effect: { auto: true } };
     return { steps, waitsFor: "the members to elect a primary" };
   },
-  canEndImmediately: ({ steps = [] }) => steps.every(({ phase }) => phase === "Pending"),
+  canEndImmediately: isEveryStepPending,
   cancel(situation) {
     const decision = electionProcedure.decideNext(situation);
     if (decision.finalOutcome) return decision;
@@ -59,7 +59,7 @@ export const electionProcedure: OperationProcedure<object, SetAutoFailover> = {
     };
   },
   onTimeout: restoreAutoFailover,
-  applyEffect: setAutoFailover,
+  applyEffect: (context, _, { auto }) => patchClusterSpec(context, { failover: { auto } }),
 };
 
 function restoreAutoFailover(
@@ -67,14 +67,4 @@ function restoreAutoFailover(
 ): Pick<OperationDecision<SetAutoFailover>, "effect"> {
   const auto = getPreOperationValue(situation, AUTO_FAILOVER_KEY) !== "false";
   return situation.cluster.spec.failover.auto === auto ? {} : { effect: { auto } };
-}
-
-/** If the cluster is updated concurrently, this patch fails and the reconciliation is retried. */
-async function setAutoFailover(
-  { kube, cluster }: ReconcileContext,
-  _: OperationSituation,
-  { auto }: SetAutoFailover,
-): Promise<undefined> {
-  const { resourceVersion } = cluster.metadata;
-  await kube.patch(toObjectRef(cluster), { metadata: { resourceVersion }, spec: { failover: { auto } } });
 }

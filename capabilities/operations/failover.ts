@@ -3,11 +3,12 @@
  * loss, one surviving member forms a new cluster (quorumRecovery.ts). The choice is made once, when the
  * operation starts.
  */
-import type { OperationProcedure, OperationSituation } from "./decision";
+import { delegateToProcedure, type OperationProcedure, type OperationSituation } from "./decision";
 import { ELECT_PRIMARY_STEP, electionProcedure } from "./election";
 import { quorumRecoveryProcedure } from "./quorumRecovery";
+import type { OperationStatus } from "./status";
 
-const isElection = ({ steps = [] }: NonNullable<OperationSituation["operation"]["status"]>): boolean =>
+const isElection = ({ steps = [] }: OperationStatus): boolean =>
   steps.some(({ name }) => name === ELECT_PRIMARY_STEP);
 
 const selectProcedure = ({ operation, members: { quorum } }: OperationSituation): OperationProcedure => {
@@ -19,12 +20,7 @@ const selectProcedure = ({ operation, members: { quorum } }: OperationSituation)
 };
 
 export const failoverProcedure: OperationProcedure = {
-  begin: (situation) => selectProcedure(situation).begin(situation),
-  decideNext: (situation) => selectProcedure(situation).decideNext(situation),
+  ...delegateToProcedure(selectProcedure),
   canEndImmediately: (record) =>
     (isElection(record) ? electionProcedure : quorumRecoveryProcedure).canEndImmediately(record),
-  cancel: (situation) => selectProcedure(situation).cancel(situation),
-  onTimeout: (situation, end) => selectProcedure(situation).onTimeout?.(situation, end) ?? {},
-  applyEffect: async (context, situation, effect) =>
-    selectProcedure(situation).applyEffect?.(context, situation, effect),
 };

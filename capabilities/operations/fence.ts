@@ -11,8 +11,8 @@ import { formatCount } from "../../utils/formatCount";
 import type { ObservedInstance } from "../core/cluster/instance";
 import type { ReconcileContext } from "../core/reconciler/context";
 import {
+  buildRefusedOutcome,
   buildCancelledOutcome,
-  buildFailedOutcome,
   describeReadinessWait,
   findRecordedStep,
   buildSucceededOutcome,
@@ -123,22 +123,15 @@ function buildFence({ operation, now }: OperationSituation): FencesByInstance[st
 function findRejection(situation: OperationSituation, name: string): OperationOutcome | undefined {
   const instance = findInstance(situation, name);
   const cluster = situation.cluster.metadata.name;
-  if (!instance) return buildFailedOutcome(`${name} is not an instance of ${cluster}.`, "Refused");
+  if (!instance) return buildRefusedOutcome(`${name} is not an instance of ${cluster}.`);
   if (instance.kind === "witness")
-    return buildFailedOutcome(
-      `${name} cannot be fenced because it is a witness and runs no mysqld.`,
-      "Refused",
-    );
+    return buildRefusedOutcome(`${name} cannot be fenced because it is a witness and runs no mysqld.`);
   if (situation.members.leader?.name === name)
-    return buildFailedOutcome(
-      `${name} cannot be fenced because it is the primary. Switch over first.`,
-      "Refused",
-    );
+    return buildRefusedOutcome(`${name} cannot be fenced because it is the primary. Switch over first.`);
   if (instance.member === undefined || instance.member.fences) return undefined;
   const remedy = "Set spec.update.agent: now, and retry when the agent has been updated.";
-  return buildFailedOutcome(
+  return buildRefusedOutcome(
     `The agent on ${name} is from an older release that does not support fencing. ${remedy}`,
-    "Refused",
   );
 }
 

@@ -18,9 +18,10 @@ import {
   parseNamespacedClusterName,
 } from "../core/lookups/siteClients";
 import {
+  buildRefusedOutcome,
+  getSourceClusterName,
   getPreOperationValue,
   buildCancelledOutcome,
-  buildFailedOutcome,
   findRecordedStep,
   buildSucceededOutcome,
   type OperationDecision,
@@ -34,7 +35,7 @@ import {
   findForcedPromotionRejection,
   type SourceClusterState,
 } from "./lostSite";
-import type { OperationStatus, OperationStepState } from "./status";
+import type { StepPhase, OperationStatus, OperationStepState } from "./status";
 import { findCompetingWriter } from "./thirdWriter";
 import { SITE_PHASE, WRITER_ACTION } from "../../api/wire/site";
 
@@ -54,11 +55,7 @@ interface Facts {
 type Effect = "takeOver" | "swapRoles";
 type PromotionSituation = OperationSituation & Facts;
 
-const buildSteps = (
-  assess: OperationStepState["phase"],
-  take: OperationStepState["phase"],
-  loss?: string,
-): readonly OperationStepState[] => [
+const buildSteps = (assess: StepPhase, take: StepPhase, loss?: string): readonly OperationStepState[] => [
   { name: ASSESS_LOSS_STEP, phase: assess, ...(loss !== undefined && { message: loss }) },
   { name: TAKEOVER_STEP, phase: take },
 ];
@@ -66,8 +63,6 @@ const buildSteps = (
 export const isForcedPromotion = ({ steps: known = [] }: OperationStatus): boolean =>
   known.some(({ name }) => name === ASSESS_LOSS_STEP);
 
-const getSourceName = (situation: OperationSituation): string =>
-  getPreOperationValue(situation, "source") ?? situation.cluster.status?.replicaOf?.source ?? "";
 const getFormerWriterId = (situation: OperationSituation): string =>
   getPreOperationValue(situation, "writer") ?? "";
 const getTakeoverEpoch = (situation: OperationSituation): number =>
@@ -77,7 +72,7 @@ const hasTakeoverStarted = (situation: OperationSituation): boolean =>
 
 export const forcedPromotionProcedure: OperationProcedure<Facts, Effect> = {
   async readFacts(context, situation) {
-    const sourceRef = parseNamespacedClusterName(getSourceName(situation));
+    const sourceRef = parseNamespacedClusterName(getSourceClusterName(situation));
     const sourceState = sourceRef
       ? await probeLocalSourceCluster(context, sourceRef)
       : await probeRemoteSourceCluster(context, situation.members.leader);
@@ -86,7 +81,7 @@ export const forcedPromotionProcedure: OperationProcedure<Facts, Effect> = {
   begin(situation) {
     const { cluster, members, sourceState } = situation;
     const { phase, epoch = 0, writer } = members.leader?.site ?? {};
-    const source = getSourceName(situation);
+    const source = getSourceClusterName(situation);
     if (!members.leader) return { waitsFor: "this cluster to have a primary" };
     if (
       (phase !== SITE_PHASE.replica && phase !== SITE_PHASE.rejoining) ||
@@ -122,10 +117,10 @@ export const forcedPromotionProcedure: OperationProcedure<Facts, Effect> = {
 function assessDataLoss(situation: PromotionSituation): OperationDecision<Effect> {
   const { cluster, members, operation, sourceState, now } = situation;
   const { name } = cluster.metadata;
-  const source = getSourceName(situation);
+  const source = getSourceClusterName(situation);
   const reject = (reason: string, loss?: string): OperationDecision<Effect> => ({
     steps: buildSteps(loss === undefined ? "Skipped" : "Succeeded", "Skipped", loss),
-    finalOutcome: buildFailedOutcome(reason, "Refused"),
+    finalOutcome: buildRefusedOutcome(reason),
   });
   const rejection =
     findForcedPromotionRejection(sourceState, {
@@ -189,7 +184,7 @@ async function executeTakeover(
   });
   const reject = (reason: string): OperationDecision<Effect> => ({
     steps: buildSteps("Succeeded", "Failed", getRecordedLoss(situation)),
-    finalOutcome: buildFailedOutcome(reason, "Refused"),
+    finalOutcome: buildRefusedOutcome(reason),
   });
   if (situation.thirdWriter !== undefined) return reject(situation.thirdWriter);
   if (sourceState.cluster && (readForcedDemotion(sourceState.cluster)?.epoch ?? 0) < epoch) {
@@ -227,7 +222,7 @@ async function recordTakeover(
 ): Promise<string | undefined> {
   const epoch = getTakeoverEpoch(situation);
   if (
-    !parseNamespacedClusterName(getSourceName(situation)) ||
+    !parseNamespacedClusterName(getSourceClusterName(situation)) ||
     readForcedTakeover(context.cluster)?.epoch === epoch
   )
     return undefined;

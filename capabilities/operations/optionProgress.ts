@@ -4,7 +4,7 @@ import { isDynamicOption } from "../../api/plan/effectiveOptions";
 import type { ObservedInstance } from "../core/cluster/instance";
 import { getIntentEpoch, hasOutdatedIntent } from "../core/cluster/intent";
 import { listOptionsNeedingRestart } from "../core/cluster/options/startupOptions";
-import { describeReadinessWait, type OperationSituation } from "./decision";
+import { findReadinessWait, listDataInstances, type OperationSituation } from "./decision";
 
 export interface OptionTrialFacts {
   /** Why mysqld rejected the static options in the trial pod. */
@@ -24,7 +24,7 @@ export function findReconfigureBlocker(
 ): ReconfigureBlocker | undefined {
   const options = names.map(canonicaliseOptionName);
   const bare = new Set(options.map(toBareOptionName));
-  const dataInstances = situation.members.all.filter(({ kind }) => kind !== "witness");
+  const dataInstances = listDataInstances(situation);
   return (
     findRejectedOption(situation, dataInstances, bare) ??
     findPendingOnlineChange(situation, dataInstances) ??
@@ -91,8 +91,6 @@ function findPendingRestart(
   if (rejection !== undefined) return { stage: "restart", rejection };
   if (first) return { stage: "restart", waitsFor: waiting ?? `the restart of ${first.name}` };
   if (![...options].some((option) => !isDynamicOption(option))) return undefined;
-  const reason = dataInstances
-    .map((one) => describeReadinessWait(one, situation))
-    .find((one) => one !== undefined);
+  const reason = findReadinessWait(dataInstances, situation);
   return reason === undefined ? undefined : { stage: "restart", waitsFor: reason };
 }

@@ -10,7 +10,10 @@ import type { ReconcileContext } from "../core/reconciler/context";
 import { buildClusterRef, parseNamespacedClusterName } from "../core/lookups/siteClients";
 import { resolveClusterReference } from "../core/lookups/sourceCluster";
 import {
-  getPreOperationValue,
+  acceptsWrites,
+  delegateToProcedure,
+  getSourceClusterName,
+  isEveryStepPending,
   buildCancelledOutcome,
   findRecordedStep,
   buildSucceededOutcome,
@@ -20,7 +23,7 @@ import {
 } from "./decision";
 import { remotePromotionProcedure, isRemotePromotion } from "./remotePromotion";
 import { migrationCutoverProcedure, isMigrationCutover } from "./cutOver";
-import type { OperationStatus, OperationStepState } from "./status";
+import type { StepPhase, OperationStatus, OperationStepState } from "./status";
 import { isPromotionCheck, promotionCheckProcedure } from "./promotionCheck";
 import { isForcedPromotion, forcedPromotionProcedure } from "./forcedPromotion";
 import { SITE_PHASE } from "../../api/wire/site";
@@ -41,25 +44,19 @@ interface Facts {
   readonly blocker?: string;
 }
 
-const buildSteps = (
-  move: OperationStepState["phase"],
-  open: OperationStepState["phase"],
-): readonly OperationStepState[] => [
+const buildSteps = (move: StepPhase, open: StepPhase): readonly OperationStepState[] => [
   { name: SWAP_ROLES_STEP, phase: move },
   { name: OPEN_STEP, phase: open },
 ];
-
-const getSourceName = (situation: OperationSituation): string =>
-  getPreOperationValue(situation, "source") ?? situation.cluster.status?.replicaOf?.source ?? "";
 
 /**
  * Reads the source's status, because only the source's reconciliation measures how far this cluster is
  * behind.
  */
 async function readFacts({ kube }: ReconcileContext, situation: OperationSituation): Promise<Facts> {
-  const sourceRef = parseNamespacedClusterName(getSourceName(situation));
+  const sourceRef = parseNamespacedClusterName(getSourceClusterName(situation));
   const source = sourceRef && (await kube.get<MySQLCluster>(buildClusterRef(sourceRef)));
-  if (!source) return { blocker: `cluster ${getSourceName(situation)}, which does not exist` };
+  if (!source) return { blocker: `cluster ${getSourceClusterName(situation)}, which does not exist` };
   const blocker = findBlocker(situation.cluster, source);
   if (blocker !== undefined) return { blocker };
   const { state, message } = source.status?.replicaOf ?? {};
@@ -86,8 +83,6 @@ function refersToThirdCluster(cluster: MySQLCluster, expected: MySQLCluster): bo
   );
 }
 
-const acceptsWrites = ({ members: { leader } }: OperationSituation): boolean =>
-  leader?.site?.phase === SITE_PHASE.writer;
 const isMoved = ({ cluster }: OperationSituation): boolean => cluster.spec.replicaOf === undefined;
 
 const plannedPromotionProcedure: OperationProcedure<Facts, MoveReplicaOf> = {
@@ -111,7 +106,7 @@ const plannedPromotionProcedure: OperationProcedure<Facts, MoveReplicaOf> = {
       return { steps: situation.operation.status?.steps ?? [], waitsFor: situation.blocker };
     if (!isMoved(situation))
       return { steps: buildSteps("Running", "Pending"), effect: { action: "move", newReplica: "source" } };
-    const source = getSourceName(situation);
+    const source = getSourceClusterName(situation);
     if (!acceptsWrites(situation)) {
       const reason = situation.sourceMessage === undefined ? "" : `. ${situation.sourceMessage}`;
       return { steps: buildSteps("Succeeded", "Running"), waitsFor: `${source} to switch over${reason}` };
@@ -122,7 +117,7 @@ const plannedPromotionProcedure: OperationProcedure<Facts, MoveReplicaOf> = {
     );
     return { steps: buildSteps("Succeeded", "Succeeded"), finalOutcome };
   },
-  canEndImmediately: ({ steps: recorded = [] }) => recorded.every(({ phase }) => phase === "Pending"),
+  canEndImmediately: isEveryStepPending,
   cancel(situation) {
     if (acceptsWrites(situation)) return plannedPromotionProcedure.decideNext(situation);
     const { steps: recorded = [] } = situation.operation.status ?? {};
@@ -153,15 +148,8 @@ function selectProcedure({ operation: { spec, status }, cluster }: OperationSitu
 }
 
 export const promoteProcedure: OperationProcedure = {
-  readFacts: async (context, situation) =>
-    (await selectProcedure(situation).readFacts?.(context, situation)) ?? {},
-  begin: (situation) => selectProcedure(situation).begin(situation),
-  decideNext: (situation) => selectProcedure(situation).decideNext(situation),
+  ...delegateToProcedure(selectProcedure),
   canEndImmediately: (record) => findRecordedProcedure(record).canEndImmediately(record),
-  cancel: (situation) => selectProcedure(situation).cancel(situation),
-  onTimeout: (situation, end) => selectProcedure(situation).onTimeout?.(situation, end) ?? {},
-  applyEffect: async (context, situation, effect) =>
-    selectProcedure(situation).applyEffect?.(context, situation, effect),
 };
 
 /** No switchover starts once both specs are restored. */
@@ -176,7 +164,7 @@ async function moveReplicaOf(
   situation: OperationSituation & Facts,
   { newReplica }: MoveReplicaOf,
 ): Promise<undefined> {
-  const source = parseNamespacedClusterName(getSourceName(situation));
+  const source = parseNamespacedClusterName(getSourceClusterName(situation));
   if (!source) return;
   const local = cluster.metadata;
   const patchOwn = (replicaOf: object | null) => kube.patch(buildClusterRef(local), { spec: { replicaOf } });

@@ -18,14 +18,14 @@ import type { KubeObject } from "../../lib/kube/objects";
 import type { ReconcileContext } from "../core/reconciler/context";
 import { buildClusterRef, parseNamespacedClusterName } from "../core/lookups/siteClients";
 import {
+  acceptsWrites,
+  buildRefusedOutcome,
   buildCancelledOutcome,
-  buildFailedOutcome,
   buildSucceededOutcome,
   type OperationProcedure,
   type OperationSituation,
 } from "./decision";
-import type { OperationStatus, OperationStepState } from "./status";
-import { SITE_PHASE } from "../../api/wire/site";
+import type { StepPhase, OperationStatus } from "./status";
 
 const CHECK_STEP = "check the promotion";
 /** The result of an operation holds 4,000 characters, including the notes. */
@@ -43,7 +43,7 @@ interface Facts {
 }
 type CheckSituation = OperationSituation & Facts;
 
-const buildStep = (phase: OperationStepState["phase"]) => [{ name: CHECK_STEP, phase }];
+const buildStep = (phase: StepPhase) => [{ name: CHECK_STEP, phase }];
 
 export const isPromotionCheck = ({ steps = [] }: OperationStatus): boolean =>
   steps.some(({ name }) => name === CHECK_STEP);
@@ -60,12 +60,11 @@ export const promotionCheckProcedure: OperationProcedure<Facts, never> = {
   begin: () => ({ steps: buildStep("Pending"), before: {} }),
   decideNext(situation) {
     const name = formatQualifiedName(situation.cluster);
-    if (situation.members.leader?.site?.phase === SITE_PHASE.writer)
+    if (acceptsWrites(situation))
       return {
         steps: buildStep("Skipped"),
-        finalOutcome: buildFailedOutcome(
+        finalOutcome: buildRefusedOutcome(
           `${name} already accepts writes. Check its replica cluster instead.`,
-          "Refused",
         ),
       };
     const problems = [
@@ -77,7 +76,7 @@ export const promotionCheckProcedure: OperationProcedure<Facts, never> = {
     if (problems.length > 0)
       return {
         steps: buildStep("Failed"),
-        finalOutcome: buildFailedOutcome(withNotes(formatProblems(problems)), "Refused"),
+        finalOutcome: buildRefusedOutcome(withNotes(formatProblems(problems))),
       };
     return {
       steps: buildStep("Succeeded"),

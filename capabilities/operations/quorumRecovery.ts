@@ -8,16 +8,16 @@ import { getErrorMessage } from "../../utils/errorMessage";
 import { getAgentAddress } from "../../lib/agentClient/client";
 import type { ReconcileContext } from "../core/reconciler/context";
 import {
+  buildRefusedOutcome,
   getPreOperationValue,
   buildCancelledOutcome,
-  buildFailedOutcome,
   findRecordedStep,
   buildSucceededOutcome,
   type OperationDecision,
   type OperationProcedure,
   type OperationSituation,
 } from "./decision";
-import type { OperationStepState } from "./status";
+import type { StepPhase, OperationStepState } from "./status";
 import { hasEmptyRaftState } from "../core/cluster/members/votes";
 import { isQuorumHiddenByCertificates } from "../core/status/certificateMismatch";
 
@@ -35,10 +35,8 @@ interface Recover {
   readonly recordedLoss?: string;
 }
 
-type Phase = OperationStepState["phase"];
-
 function buildSteps(
-  [assess, recovery, open]: readonly [Phase, Phase, Phase],
+  [assess, recovery, open]: readonly [StepPhase, StepPhase, StepPhase],
   loss?: string,
 ): readonly OperationStepState[] {
   return [
@@ -89,9 +87,8 @@ function decideNext(situation: OperationSituation): OperationDecision<Recover> {
   const recordedLoss = getRecordedLoss(situation);
   if (!hasRecovered(situation)) {
     if (writer) {
-      const finalOutcome = buildFailedOutcome(
+      const finalOutcome = buildRefusedOutcome(
         `${writer.name} already accepts writes, so no failover is needed. To change the primary, use a switchover.`,
-        "Refused",
       );
       return { steps: buildSteps(["Skipped", "Skipped", "Skipped"], recordedLoss), finalOutcome };
     }
@@ -161,7 +158,7 @@ function rejectUnacceptedLoss(situation: OperationSituation, loss: string): Oper
   const result = `Quorum can be recovered from ${getSurvivorName(situation)}. Possible data loss: ${loss} ${remedy}`;
   return {
     steps: buildSteps(["Succeeded", "Skipped", "Skipped"], loss),
-    finalOutcome: buildFailedOutcome(result, "Refused"),
+    finalOutcome: buildRefusedOutcome(result),
   };
 }
 
@@ -178,7 +175,7 @@ function retryOrFail(situation: OperationSituation, reason: string): OperationDe
     return { steps: currentSteps, waitsFor: `${name} to accept the quorum recovery: ${reason}` };
   return {
     steps: currentSteps,
-    finalOutcome: buildFailedOutcome(`Cannot recover quorum from ${name}: ${reason}.`, "Refused"),
+    finalOutcome: buildRefusedOutcome(`Cannot recover quorum from ${name}: ${reason}.`),
   };
 }
 

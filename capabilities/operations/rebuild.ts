@@ -15,6 +15,8 @@ import { isStopRequested } from "../core/cluster/cluster";
 import { shouldWaitForMember, isMemberPodBlocked } from "../core/reconciler/podBlockers";
 import { planRollingRestart } from "../core/restarts/restarts";
 import {
+  buildRefusedOutcome,
+  findReadinessWait,
   getPreOperationValue,
   buildCancelledOutcome,
   buildFailedOutcome,
@@ -193,14 +195,13 @@ function beginInstanceRebuild(
 ): OperationDecision<WipeVolumeEffect> {
   const { name } = instance;
   const refused = findRejection(situation, instance) ?? situation.claims.get(name)?.problem;
-  if (refused !== undefined) return { steps, finalOutcome: buildFailedOutcome(refused, "Refused") };
+  if (refused !== undefined) return { steps, finalOutcome: buildRefusedOutcome(refused) };
   const waitsFor = findBlocker(situation, instance) ?? situation.preflightWait;
   if (waitsFor !== undefined) return { steps, waitsFor };
   const claim = situation.claims.get(name)?.uid;
   if (claim === undefined) return { steps, waitsFor: `the PersistentVolumeClaim of ${name} to be created` };
   const { backup } = situation;
-  if (backup && "refusal" in backup)
-    return { steps, finalOutcome: buildFailedOutcome(backup.refusal, "Refused") };
+  if (backup && "refusal" in backup) return { steps, finalOutcome: buildRefusedOutcome(backup.refusal) };
   const memberId = instance.member?.memberId ?? getPreOperationValue(situation, MEMBER_KEY(name)) ?? "";
   return planWipe(instance, { steps, claim, memberId, ...(backup && { backupName: backup.name }) });
 }
@@ -269,7 +270,7 @@ function findBlocker(situation: OperationSituation, instance: ObservedInstance):
     return `enough healthy voters to keep quorum without ${instance.name}`;
   if (operation.spec.force) return undefined;
   const others = members.all.filter((one) => one.name !== instance.name && shouldWaitForMember(one));
-  return others.map((one) => describeReadinessWait(one, situation)).find((reason) => reason !== undefined);
+  return findReadinessWait(others, situation);
 }
 
 /** Uses the observed pods, because the status does not yet reflect a change that has just been made. */

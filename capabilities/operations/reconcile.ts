@@ -14,6 +14,7 @@ import type { ObservedClusterState } from "../core/reconciler/observed";
 import { describePendingDisruption } from "../core/reconciler/pendingEffects";
 import { describeScalingWait } from "../core/status/scaling";
 import {
+  buildRefusedOutcome,
   buildTimeoutOutcome,
   CANCELLED_BEFORE_START,
   buildFailedOutcome,
@@ -128,14 +129,14 @@ async function advanceOperation(
     await finishOperation(
       store,
       operation,
-      buildFailedOutcome(`spec.type: is not supported in this release; got ${type}.`, "Refused"),
+      buildRefusedOutcome(`spec.type: is not supported in this release; got ${type}.`),
     );
     return undefined;
   }
   // Checked at every step, because trust may be withdrawn and a tenant can forge its operation's status.
   const denied = formatAdmissionDenial(checkCrossNamespaceOperation(operation, context.cluster));
   if (denied !== undefined) {
-    await finishOperation(store, operation, buildFailedOutcome(denied, "Refused"));
+    await finishOperation(store, operation, buildRefusedOutcome(denied));
     return undefined;
   }
   const common = buildSituation(context, operation);
@@ -157,7 +158,7 @@ async function ensureStarted(
     finishOperation(store, operation, reason).then(() => undefined);
   if (cancel === true) return end(CANCELLED_BEFORE_START);
   const refused = formatAdmissionDenial(dependencies.validate(operation, cluster));
-  if (refused !== undefined) return end(buildFailedOutcome(refused, "Refused"));
+  if (refused !== undefined) return end(buildRefusedOutcome(refused));
   const { inPlaceRestore } = observed;
   // Pods must not be disrupted while an in-place restore swaps the data.
   const startDecision = inPlaceRestore?.isSwapping

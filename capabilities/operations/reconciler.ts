@@ -13,7 +13,7 @@ import type {
   SuspendedClusterDependencies,
 } from "../core/reconciler/reconciler";
 import { REQUEUE_BUSY_MS, REQUEUE_BLOCKED_MS } from "../core/reconciler/requeueDelays";
-import { buildFailedOutcome } from "./decision";
+import { buildRefusedOutcome } from "./decision";
 import {
   failUnfinishedOperations,
   suspendOperations,
@@ -95,7 +95,7 @@ export function sweepOperations(
       finishOperation(
         store,
         normaliseOperation(operation),
-        buildFailedOutcome(formatValidationProblem(problem), "Refused"),
+        buildRefusedOutcome(formatValidationProblem(problem)),
       ),
   };
   return resyncRecords(sweep, now);

@@ -11,6 +11,9 @@ import { isDefinitiveApiRejection } from "../../lib/kube/errors";
 import { toObjectRef } from "../../lib/kube/objects";
 import type { ReconcileContext } from "../core/reconciler/context";
 import {
+  buildRefusedOutcome,
+  isEveryStepPending,
+  markStepSucceeded,
   getPreOperationValue,
   buildCancelledOutcome,
   buildFailedOutcome,
@@ -22,7 +25,8 @@ import {
 } from "./decision";
 import { findReconfigureBlocker, type OptionTrialFacts, type ReconfigureBlocker } from "./optionProgress";
 import { readOptionRejection } from "./preflightFailure";
-import type { OperationOutcome, OperationStepState } from "./status";
+import type { StepPhase, OperationOutcome, OperationStepState } from "./status";
+import { patchClusterSpec } from "./store";
 
 const WRITE_STEP = "set spec.config";
 const APPLY_ONLINE_STEP = "set what goes online";
@@ -46,8 +50,11 @@ interface Facts extends OptionTrialFacts {
 }
 type ReconfigureSituation = OperationSituation & Facts;
 
-type Phase = OperationStepState["phase"];
-const buildSteps = (write: Phase, online: Phase, restart: Phase): readonly OperationStepState[] => [
+const buildSteps = (
+  write: StepPhase,
+  online: StepPhase,
+  restart: StepPhase,
+): readonly OperationStepState[] => [
   { name: WRITE_STEP, phase: write },
   { name: APPLY_ONLINE_STEP, phase: online },
   { name: RESTART_STEP, phase: restart },
@@ -71,7 +78,7 @@ export const reconfigureProcedure: OperationProcedure<Facts, WriteConfig> = {
     return { steps: buildSteps("Pending", "Pending", "Pending"), before: Object.fromEntries(before) };
   },
   decideNext,
-  canEndImmediately: ({ steps: recorded = [] }) => recorded.every(({ phase }) => phase === "Pending"),
+  canEndImmediately: isEveryStepPending,
   cancel(situation) {
     const decision = decideNext(situation);
     if (decision.finalOutcome || decision.effect?.finalOutcome) return decision;
@@ -197,31 +204,26 @@ function resumeRollback(situation: OperationSituation, result: string): Operatio
     situation.operation.spec.cancel === true ? buildCancelledOutcome(result) : buildFailedOutcome(result);
   const config = buildRollbackPatch(situation);
   return Object.keys(config).length === 0
-    ? { steps: markRollbackSucceeded(current), finalOutcome }
+    ? { steps: markStepSucceeded(ROLLBACK_STEP, current), finalOutcome }
     : { steps: current, effect: { action: "write", config, finalOutcome } };
 }
 
-const markRollbackSucceeded = (current: readonly OperationStepState[]): readonly OperationStepState[] =>
-  current.map((step) => (step.name === ROLLBACK_STEP ? { ...step, phase: "Succeeded" } : step));
-
-/**
- * Merge-patches only these keys, so that the controller takes ownership of no other field. If the cluster is
- * updated concurrently, the patch fails and the reconciliation is retried.
- */
+/** Merge-patches only these keys, so that the controller takes ownership of no other field. */
 async function writeConfig(
-  { kube, cluster }: ReconcileContext,
+  context: ReconcileContext,
   { operation }: ReconfigureSituation,
   { config, finalOutcome }: WriteConfig,
 ): Promise<OperationDecision<WriteConfig> | undefined> {
-  const { resourceVersion } = cluster.metadata;
   try {
-    await kube.patch(toObjectRef(cluster), { metadata: { resourceVersion }, spec: { config } });
-    return finalOutcome && { steps: markRollbackSucceeded(operation.status?.steps ?? []), finalOutcome };
+    await patchClusterSpec(context, { config });
+    return (
+      finalOutcome && { steps: markStepSucceeded(ROLLBACK_STEP, operation.status?.steps ?? []), finalOutcome }
+    );
   } catch (error) {
     if (!isDefinitiveApiRejection(error) || finalOutcome) throw error;
     return {
       steps: buildSteps("Failed", "Skipped", "Skipped"),
-      finalOutcome: buildFailedOutcome(getErrorMessage(error), "Refused"),
+      finalOutcome: buildRefusedOutcome(getErrorMessage(error)),
     };
   }
 }

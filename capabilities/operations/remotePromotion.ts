@@ -7,22 +7,20 @@ import { getErrorMessage } from "../../utils/errorMessage";
 import { SITE_PHASE, WRITER_ACTION, PROMOTION_REQUEST_TTL_MS } from "../../api/wire/site";
 import { createOwnPrimaryClient } from "../core/lookups/siteClients";
 import {
+  acceptsWrites,
   getPreOperationValue,
   buildCancelledOutcome,
   buildSucceededOutcome,
   type OperationProcedure,
-  type OperationSituation,
 } from "./decision";
-import type { OperationStatus, OperationStepState } from "./status";
+import type { StepPhase, OperationStatus, OperationStepState } from "./status";
 
 /** The key in `status.before` for the remote cluster's name. */
 const SOURCE_KEY = "far";
 
-const buildStep = (phase: OperationStepState["phase"]): readonly OperationStepState[] => [
+const buildStep = (phase: StepPhase): readonly OperationStepState[] => [
   { name: "ask for the writes", phase },
 ];
-const acceptsWrites = ({ members }: OperationSituation): boolean =>
-  members.leader?.site?.phase === SITE_PHASE.writer;
 
 export const isRemotePromotion = ({ before }: OperationStatus): boolean => before?.[SOURCE_KEY] !== undefined;
 

@@ -15,7 +15,7 @@ import {
   type OperationDecision,
   type OperationSituation,
 } from "./decision";
-import type { OperationOutcome, OperationStepState } from "./status";
+import type { StepPhase, OperationOutcome, OperationStepState } from "./status";
 import type { ObservedInstance } from "../core/cluster/instance";
 
 const SWITCHOVER_STEP = "switchover";
@@ -94,7 +94,7 @@ function buildOutcome(
   { operation }: OperationSituation,
   states: readonly OperationStepState[],
 ): OperationOutcome {
-  const namesIn = (wanted: OperationStepState["phase"]): string[] =>
+  const namesIn = (wanted: StepPhase): string[] =>
     states.flatMap(({ name, phase }) => (phase === wanted ? [name] : []));
   const [restarted, skipped] = [namesIn("Succeeded"), namesIn("Skipped")];
   const rest = skipped.length === 0 ? "" : ` No longer in the cluster: ${skipped.join(", ")}.`;
@@ -122,10 +122,7 @@ function determineRestartState(
 }
 
 /** A failover also completes this step, because it makes the switchover unnecessary. */
-function determineSwitchoverPhase(
-  situation: OperationSituation,
-  isDone: boolean,
-): OperationStepState["phase"] {
+function determineSwitchoverPhase(situation: OperationSituation, isDone: boolean): StepPhase {
   const from = getPreOperationValue(situation, PRIMARY_KEY);
   const { leader } = situation.members;
   if (leader && leader.name !== from) return "Succeeded";

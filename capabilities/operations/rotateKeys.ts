@@ -8,6 +8,7 @@ import { toObjectRef } from "../../lib/kube/objects";
 import { formatRfc3339 } from "../../lib/kube/time";
 import type { ObservedInstance } from "../core/cluster/instance";
 import {
+  listDataInstances,
   REQUESTED_AT_KEY,
   getPreOperationValue,
   buildSucceededOutcome,
@@ -69,9 +70,6 @@ function decide(situation: OperationSituation): OperationDecision<RenewKeys> {
 
 const joinNames = (members: readonly ObservedInstance[]): string =>
   members.map(({ name }) => name).join(", ");
-
-const listDataInstances = ({ members }: OperationSituation): readonly ObservedInstance[] =>
-  members.all.filter(({ kind }) => kind !== "witness");
 
 /** Presents the operation as a restart of every member that holds data, with only a restart's keys. */
 function asRestart(situation: OperationSituation): OperationSituation {

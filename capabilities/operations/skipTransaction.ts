@@ -9,6 +9,8 @@ import { getErrorMessage } from "../../utils/errorMessage";
 import { formatCount } from "../../utils/formatCount";
 import { createOwnPrimaryClient } from "../core/lookups/siteClients";
 import {
+  buildRefusedOutcome,
+  isEveryStepPending,
   buildCancelledOutcome,
   buildFailedOutcome,
   buildSucceededOutcome,
@@ -17,17 +19,17 @@ import {
   type OperationProcedure,
   type OperationSituation,
 } from "./decision";
-import type { OperationStepState } from "./status";
+import type { StepPhase, OperationStepState } from "./status";
 
 type Decision = OperationDecision<"poll">;
 
-const buildStep = (phase: OperationStepState["phase"]): readonly OperationStepState[] => [
+const buildStep = (phase: StepPhase): readonly OperationStepState[] => [
   { name: "skip the transaction", phase },
 ];
 const waitFor = (waitsFor: string): Decision => ({ steps: buildStep("Running"), waitsFor });
 const refuse = (cause: string): Decision => ({
   steps: buildStep("Skipped"),
-  finalOutcome: buildFailedOutcome(`Nothing was skipped: ${cause}.`, "Refused"),
+  finalOutcome: buildRefusedOutcome(`Nothing was skipped: ${cause}.`),
 });
 
 const poll = ({ cluster }: OperationSituation): Decision =>
@@ -49,7 +51,7 @@ export const skipTransactionProcedure: OperationProcedure<object, "poll"> = {
       : { waitsFor: "this cluster to have a primary" },
   decideNext: poll,
   cancel: poll,
-  canEndImmediately: ({ steps = [] }) => steps.every(({ phase }) => phase === "Pending"),
+  canEndImmediately: isEveryStepPending,
   onTimeout: (_, outcome) => ({
     finalOutcome: { ...outcome, result: `${outcome.result} ${UNKNOWN_OUTCOME}` },
   }),

@@ -20,10 +20,12 @@ export interface DefaultedOperation extends MySQLOperation {
 export type OperationStatus = MySQLOperationStatus;
 export type RecordedOperationStep = NonNullable<OperationStatus["steps"]>[number];
 
+export type StepPhase = RecordedOperationStep["phase"];
+
 /** A step as a procedure reports it. Timestamps are added when it is stored. */
 export interface OperationStepState {
   readonly name: string;
-  readonly phase: RecordedOperationStep["phase"];
+  readonly phase: StepPhase;
   readonly message?: string;
 }
 
@@ -35,7 +37,7 @@ export interface OperationOutcome {
   readonly result: string;
 }
 
-const MAX_STEP_MESSAGE_LENGTH = 1_000;
+export const MAX_STEP_MESSAGE_LENGTH = 1_000;
 const FINAL_PHASES = ["Succeeded", "Failed", "Cancelled"];
 
 /** Applies the schema's defaults. */
@@ -134,7 +136,7 @@ export function buildFinishedOperationStatus(
 ): OperationStatus {
   const text = result.slice(0, MAX_MESSAGE_LENGTH);
   const isDone = phase === "Succeeded";
-  const toFinalPhase = ({ phase: was }: RecordedOperationStep): RecordedOperationStep["phase"] =>
+  const toFinalPhase = ({ phase: was }: RecordedOperationStep): StepPhase =>
     was === "Running" ? (isDone ? "Succeeded" : "Failed") : was === "Pending" ? "Skipped" : was;
   const steps = (status.steps ?? []).map((step) =>
     addStepTimestamps({ ...step, phase: toFinalPhase(step) }, status.steps, now),

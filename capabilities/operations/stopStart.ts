@@ -6,19 +6,19 @@ import { isStopRequested } from "../core/cluster/cluster";
 import { formatTermPhrase } from "../core/cluster/members/leadership";
 import { decideNextStopStep, buildStopRequest } from "../core/cluster/lifecycle/stopOrder";
 import {
+  findReadinessWait,
+  isEveryStepPending,
   getPreOperationValue,
   buildCancelledOutcome,
   buildFailedOutcome,
-  describeReadinessWait,
   findRecordedStep,
   buildSucceededOutcome,
   type OperationProcedure,
   type OperationDecision,
   type OperationSituation,
 } from "./decision";
-import type { OperationStepState } from "./status";
-import { toObjectRef } from "../../lib/kube/objects";
-import type { ReconcileContext } from "../core/reconciler/context";
+import type { StepPhase, OperationStepState } from "./status";
+import { patchClusterSpec } from "./store";
 
 interface WriteStopped {
   readonly action: "write";
@@ -32,10 +32,7 @@ const nameWriteStep = (stopped: boolean): string => `set spec.stopped: ${stopped
 function createProcedure(stopped: boolean): OperationProcedure<object, WriteStopped> {
   const writeStep = nameWriteStep(stopped);
   const waitStep = stopped ? WAIT_STEPS.stop : WAIT_STEPS.start;
-  const steps = (
-    write: OperationStepState["phase"],
-    then: OperationStepState["phase"],
-  ): readonly OperationStepState[] => [
+  const steps = (write: StepPhase, then: StepPhase): readonly OperationStepState[] => [
     { name: writeStep, phase: write },
     { name: waitStep, phase: then },
   ];
@@ -78,7 +75,7 @@ function createProcedure(stopped: boolean): OperationProcedure<object, WriteStop
       return { steps: steps("Pending", "Pending"), before: { stopped: String(isStopRequested(cluster)) } };
     },
     decideNext,
-    canEndImmediately: ({ steps: recorded = [] }) => recorded.every(({ phase }) => phase === "Pending"),
+    canEndImmediately: isEveryStepPending,
     cancel(situation) {
       const decision = decideNext(situation);
       if (decision.finalOutcome) return decision;
@@ -94,17 +91,8 @@ function createProcedure(stopped: boolean): OperationProcedure<object, WriteStop
       const effect = planRevert(situation);
       return effect ? { effect } : {};
     },
-    applyEffect: (context, _, effect) => writeStopped(context, effect),
+    applyEffect: (context, _, effect) => patchClusterSpec(context, { stopped: effect.stopped }),
   };
-}
-
-/** If the cluster is updated concurrently, this patch fails and the reconciliation is retried. */
-async function writeStopped(
-  { kube, cluster }: ReconcileContext,
-  { stopped }: WriteStopped,
-): Promise<undefined> {
-  const { resourceVersion } = cluster.metadata;
-  await kube.patch(toObjectRef(cluster), { metadata: { resourceVersion }, spec: { stopped } });
 }
 
 function describeStopWait({ instances, cluster, now }: OperationSituation): string | undefined {
@@ -115,9 +103,7 @@ function describeStopWait({ instances, cluster, now }: OperationSituation): stri
 
 function describeStartWait(situation: OperationSituation): string | undefined {
   const { writer, all } = situation.members;
-  if (!writer) return "a primary";
-  const missing = all.map((one) => describeReadinessWait(one, situation));
-  return missing.find((reason) => reason !== undefined);
+  return writer ? findReadinessWait(all, situation) : "a primary";
 }
 
 export const stopClusterProcedure = createProcedure(true);

@@ -1,4 +1,4 @@
-/** Reads unfinished operations, and stores their queued or final status. */
+/** Reads unfinished operations, and stores their queued or final status and their changes to a spec. */
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { MYSQLOPERATION_KIND, type MySQLOperation } from "../../api/kinds/mysqloperation";
 import { API_VERSION } from "../../api/kinds/names";
@@ -6,7 +6,7 @@ import type { ValidationProblem } from "../../api/kinds/problem";
 import type { RbacPermission } from "../../api/kinds/permissions";
 import type { OpenRecordIndex } from "../core/records/openRecords";
 import { REQUEST_HISTORY_PERMISSION } from "../core/records/requestHistory";
-import type { KubeObject } from "../../lib/kube/objects";
+import { toObjectRef, type KubeObject } from "../../lib/kube/objects";
 import { trimToOperationSummary } from "../../lib/kube/trim";
 import type { RecordKindDefinition } from "../core/records/kind";
 import {
@@ -25,6 +25,7 @@ import {
   type OperationOutcome,
   type DefaultedOperation,
 } from "./status";
+import type { ReconcileContext } from "../core/reconciler/context";
 
 /** Validates an operation against its cluster with the same rules as the admission webhook. */
 export type OperationValidator = (
@@ -107,4 +108,13 @@ export async function finishOperation(
   await emitRecordEvent(store, operation, reason, outcome.result);
   const { namespace, name } = operation.metadata;
   store.open.forget(store.cluster, { namespace, name });
+}
+
+/** If the cluster is updated concurrently, this patch fails and the reconciliation is retried. */
+export async function patchClusterSpec(
+  { kube, cluster }: ReconcileContext,
+  spec: object,
+): Promise<undefined> {
+  const { resourceVersion } = cluster.metadata;
+  await kube.patch(toObjectRef(cluster), { metadata: { resourceVersion }, spec });
 }

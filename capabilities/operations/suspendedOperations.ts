@@ -79,10 +79,9 @@ async function suspendRunningOperation(
 }
 
 /** Called when the cluster is being deleted. */
-export async function failUnfinishedOperations(store: OperationStore, result: string): Promise<number> {
+export async function failUnfinishedOperations(store: OperationStore, result: string): Promise<void> {
   for (const operation of await listUnfinishedOperations(store))
     await finishOperation(store, operation, buildFailedOutcome(result, "ClusterMissing"));
-  return 0;
 }
 
 /** The cluster does not exist. Running operations fail, and the others wait for it to be created. */

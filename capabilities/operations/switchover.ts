@@ -15,6 +15,8 @@ import {
 } from "../core/cluster/members/leadership";
 import type { ReconcileContext } from "../core/reconciler/context";
 import {
+  buildRefusedOutcome,
+  isEveryStepPending,
   getPreOperationValue,
   buildCancelledOutcome,
   buildFailedOutcome,
@@ -24,7 +26,7 @@ import {
   type OperationDecision,
   type OperationSituation,
 } from "./decision";
-import type { OperationStepState } from "./status";
+import type { StepPhase, OperationStepState } from "./status";
 
 const TRANSFER_STEP = "hand over";
 const OPEN_STEP = "open";
@@ -52,7 +54,7 @@ export const switchoverProcedure: OperationProcedure<object, Transfer> = {
       ? decision
       : { ...decision, isSwitchingOver: true };
   },
-  canEndImmediately: ({ steps: recorded = [] }) => recorded.every(({ phase }) => phase === "Pending"),
+  canEndImmediately: isEveryStepPending,
   cancel(situation) {
     if (findRecordedStep(situation, TRANSFER_STEP)?.phase !== "Pending")
       return switchoverProcedure.decideNext(situation);
@@ -115,11 +117,7 @@ function planTransfer(situation: OperationSituation, primary: MemberStatus): Ope
   };
 }
 
-function buildSteps(
-  handOver: OperationStepState["phase"],
-  open: OperationStepState["phase"],
-  message?: string,
-): readonly OperationStepState[] {
+function buildSteps(handOver: StepPhase, open: StepPhase, message?: string): readonly OperationStepState[] {
   return [
     { name: TRANSFER_STEP, phase: handOver, ...(message !== undefined && { message }) },
     { name: OPEN_STEP, phase: open },
@@ -207,7 +205,7 @@ function handleTransferResult(
   if (answer.hasResponded && (!hadNoResponse || measureMsSinceRequest(situation) > TRANSFER_TIMEOUT_MS))
     return {
       steps: buildSteps("Failed", "Skipped", answer.reason),
-      finalOutcome: buildFailedOutcome(`${answer.reason}.`, "Refused"),
+      finalOutcome: buildRefusedOutcome(`${answer.reason}.`),
     };
   return {
     steps: buildSteps("Running", "Pending", answer.reason),

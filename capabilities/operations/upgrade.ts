@@ -14,6 +14,10 @@ import { isImageUpgradePending, type ObservedInstance } from "../core/cluster/in
 import type { ReconcileContext } from "../core/reconciler/context";
 import { planRollingRestart } from "../core/restarts/restarts";
 import {
+  buildRefusedOutcome,
+  findReadinessWait,
+  listDataInstances,
+  markStepSucceeded,
   getPreOperationValue,
   buildCancelledOutcome,
   buildFailedOutcome,
@@ -24,7 +28,7 @@ import {
   type OperationProcedure,
   type OperationSituation,
 } from "./decision";
-import type { OperationOutcome, OperationStepState } from "./status";
+import type { StepPhase, OperationOutcome, OperationStepState } from "./status";
 import { cancelSchemaCheck } from "./schemaCheck";
 import { checkAfterUpgrade, checkBeforeUpgrade } from "./upgradeCheck";
 import { describeUpgradeStartFailure } from "./upgradeFailure";
@@ -60,10 +64,9 @@ interface Facts {
 }
 type UpgradeSituation = OperationSituation & Facts;
 
-type Phase = OperationStepState["phase"];
 const STEP_NAMES = [CHECK_STEP, WRITE_STEP, CANARY_STEP, ROLLOUT_STEP, PRIMARY_STEP, VERIFY_STEP] as const;
 /** The last phase also applies to all remaining steps. */
-const buildSteps = (...phases: readonly [Phase, ...Phase[]]): readonly OperationStepState[] =>
+const buildSteps = (...phases: readonly [StepPhase, ...StepPhase[]]): readonly OperationStepState[] =>
   STEP_NAMES.map((name, at) => ({ name, phase: phases[at] ?? phases.at(-1) ?? "Pending" }));
 
 export const upgradeProcedure: OperationProcedure<Facts, WriteVersion> = {
@@ -142,9 +145,6 @@ const isVersion = (reported: string | undefined, version: string): boolean =>
 const isNewSeries = (situation: OperationSituation, reported: string | undefined): boolean =>
   isMajor(situation) && isVersion(reported, getMysqlSeriesName(getUpgradeRequest(situation).version));
 
-const listDataInstances = ({ members }: OperationSituation): readonly ObservedInstance[] =>
-  members.all.filter(({ kind }) => kind !== "witness");
-
 /** Instances whose pod has the new image, or is about to be created with it. */
 const listRestartedInstances = (situation: OperationSituation): readonly ObservedInstance[] =>
   listDataInstances(situation).filter((one) => !isImageUpgradePending(one));
@@ -182,7 +182,7 @@ function evaluateCheck(situation: UpgradeSituation): OperationDecision<WriteVers
   const { version, checkOnly } = getUpgradeRequest(situation);
   const refuse = (result: string) => ({
     steps: buildSteps("Failed", "Skipped"),
-    finalOutcome: buildFailedOutcome(result, "Refused"),
+    finalOutcome: buildRefusedOutcome(result),
   });
   if ("waitsFor" in check)
     return check.needsCurrentAgents && checkOnly === true
@@ -217,9 +217,7 @@ function trackRollout(situation: UpgradeSituation): OperationDecision<WriteVersi
   const currentSteps = buildRolloutSteps(situation);
   if (failure !== undefined && canRollBack(situation))
     return rollBack(situation, currentSteps, buildFailedOutcome(`${failure}.`));
-  const unready = members.all
-    .map((one) => describeReadinessWait(one, situation))
-    .find((reason) => reason !== undefined);
+  const unready = findReadinessWait(members.all, situation);
   const waitsFor =
     failure === undefined
       ? (cluster.status?.rollout?.waitingFor ?? unready ?? "the next restart")
@@ -371,14 +369,12 @@ function resumeRollback(situation: UpgradeSituation, result: string): OperationD
   const currentSteps = situation.operation.status?.steps ?? [];
   const finalOutcome =
     situation.operation.spec.cancel === true ? buildCancelledOutcome(result) : buildFailedOutcome(result);
-  if (!isRequestInSpec(situation)) return { steps: markRollbackSucceeded(currentSteps), finalOutcome };
+  if (!isRequestInSpec(situation))
+    return { steps: markStepSucceeded(ROLLBACK_STEP, currentSteps), finalOutcome };
   return canRollBack(situation)
     ? { steps: currentSteps, effect: { action: "write", spec: getPreviousFields(situation), finalOutcome } }
     : trackRollout(situation);
 }
-
-const markRollbackSucceeded = (currentSteps: readonly OperationStepState[]): readonly OperationStepState[] =>
-  currentSteps.map((step) => (step.name === ROLLBACK_STEP ? { ...step, phase: "Succeeded" } : step));
 
 /** If the cluster is updated concurrently, this patch fails and the reconciliation is retried. */
 async function writeVersion(
@@ -392,13 +388,16 @@ async function writeVersion(
   try {
     await kube.patch(toObjectRef(cluster), { metadata: { resourceVersion, annotations }, spec });
     return (
-      finalOutcome && { steps: markRollbackSucceeded(situation.operation.status?.steps ?? []), finalOutcome }
+      finalOutcome && {
+        steps: markStepSucceeded(ROLLBACK_STEP, situation.operation.status?.steps ?? []),
+        finalOutcome,
+      }
     );
   } catch (error) {
     if (!isDefinitiveApiRejection(error) || finalOutcome) throw error;
     return {
       steps: buildSteps("Succeeded", "Failed", "Skipped"),
-      finalOutcome: buildFailedOutcome(getErrorMessage(error), "Refused"),
+      finalOutcome: buildRefusedOutcome(getErrorMessage(error)),
     };
   }
 }

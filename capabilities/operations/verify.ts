@@ -14,15 +14,16 @@ import { replicatesFromExternalServer } from "../../api/kinds/externalSource";
 import { formatCount } from "../../utils/formatCount";
 import type { ReconcileContext } from "../core/reconciler/context";
 import {
+  buildRefusedOutcome,
+  findReadinessWait,
   buildCancelledOutcome,
   buildFailedOutcome,
-  describeReadinessWait,
   buildSucceededOutcome,
   type OperationDecision,
   type OperationProcedure,
   type OperationSituation,
 } from "./decision";
-import type { OperationStepState } from "./status";
+import type { StepPhase, OperationStepState } from "./status";
 import { SITE_PHASE } from "../../api/wire/site";
 
 const COMPARE_STEP = "compare";
@@ -33,15 +34,13 @@ interface PollComparison {
   readonly action: "poll";
 }
 
-const buildStep = (phase: OperationStepState["phase"], message?: string): readonly OperationStepState[] => [
+const buildStep = (phase: StepPhase, message?: string): readonly OperationStepState[] => [
   { name: COMPARE_STEP, phase, ...(message !== undefined && { message }) },
 ];
 
 export const dataVerificationProcedure: OperationProcedure<object, PollComparison> = {
   begin(situation) {
-    const reason = situation.members.all
-      .map((one) => describeReadinessWait(one, situation))
-      .find((one) => one !== undefined);
+    const reason = findReadinessWait(situation.members.all, situation);
     return reason === undefined ? { steps: buildStep("Pending"), before: {} } : { waitsFor: reason };
   },
   decideNext: ({ members }) =>
@@ -87,7 +86,7 @@ async function pollComparison(
     const remedy = "Set spec.update.agent: now, and retry when the agent has been updated.";
     return {
       steps: buildStep("Failed"),
-      finalOutcome: buildFailedOutcome(`Cannot verify the data: ${error.message}. ${remedy}`, "Refused"),
+      finalOutcome: buildRefusedOutcome(`Cannot verify the data: ${error.message}. ${remedy}`),
     };
   }
 }

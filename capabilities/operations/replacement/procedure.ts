@@ -18,7 +18,7 @@ import {
 } from "../decision";
 import { determineStage, MEMBER_KEY, rebuildProcedure } from "../rebuild";
 import type { RebuildFacts, WipeVolumeEffect } from "../rebuildVolumes";
-import type { OperationStepState } from "../status";
+import type { StepPhase, OperationStepState } from "../status";
 import { findMemberBlocker, findMissingCopies, isCorrupt } from "./eligibility";
 import { checkPlacement, type PlacementVerdict } from "./placement";
 
@@ -149,7 +149,7 @@ function recordOldMember({ members }: OperationSituation, name: string): Decisio
 
 const withRemovalStep = (
   { name, kind }: ObservedInstance,
-  phase: OperationStepState["phase"],
+  phase: StepPhase,
   steps: readonly OperationStepState[],
 ): readonly OperationStepState[] =>
   kind === "learner" ? steps : [{ name: `${REMOVAL_STEP_PREFIX}${name}`, phase }, ...steps];
