@@ -8,7 +8,7 @@ import { getErrorMessage } from "../../utils/errorMessage";
 import { formatExternalSourceName } from "../../api/kinds/externalSource";
 import { resourceNames } from "../../api/kinds/names";
 import { describeReadOnlyBypassers } from "../../api/wire/externalServer";
-import { countGtids, formatGtidSet, parseGtidSet, subtractGtidSet } from "../../api/mysql/gtid";
+import { countGtids, parseGtidSet, subtractGtidSet } from "../../api/mysql/gtid";
 import {
   SITE_PHASE,
   WRITER_ACTION,
@@ -19,7 +19,12 @@ import {
 import { formatCount } from "../../utils/formatCount";
 import type { ReconcileContext } from "../core/reconciler/context";
 import { SOURCE_WATCH_HOURS, startSourceWatch } from "../backup/jobs/sourceWatch";
-import { buildClusterRef, createOwnPrimaryClient } from "../core/lookups/siteClients";
+import {
+  abbreviateGtidSet,
+  READ_SITE_STATE,
+  buildClusterRef,
+  createOwnPrimaryClient,
+} from "../core/lookups/siteClients";
 import {
   acceptsWrites,
   buildRefusedOutcome,
@@ -46,8 +51,6 @@ const CUTOVER_STEP = "cut over";
 const SOURCE_KEY = "outside";
 /** How long a check waits for the transactions that the source had when the check began. */
 const CATCH_UP_MS = 5_000;
-/** The longest GTID set that is printed in full. */
-const MAX_GTID_TEXT_LENGTH = 200;
 
 type Effect = "check" | "wait" | "force" | "stop" | "finish";
 
@@ -141,7 +144,7 @@ async function tryStartingWatch(
   { sendToPrimary }: CutoverContext,
 ): Promise<string> {
   try {
-    const { base, gtids } = await sendToPrimary({ do: WRITER_ACTION.awaitGtids, gtids: "", forMs: 0 });
+    const { base, gtids } = await sendToPrimary(READ_SITE_STATE);
     const missing = await startSourceWatch(context, base ?? gtids);
     return missing === undefined
       ? `Job ${resourceNames.sourceWatch(context.name)} watches that server for writes for ${SOURCE_WATCH_HOURS} hours.`
@@ -255,10 +258,8 @@ const describeUnread = (outside: WriterRoleResponse["outside"]): string[] =>
 function describeMissing(source: string, executed: string): string[] {
   const missing = subtractGtidSet(parseGtidSet(source), parseGtidSet(executed));
   if (missing.size === 0) return [];
-  const text = formatGtidSet(missing);
-  const shown = text.length > MAX_GTID_TEXT_LENGTH ? `${text.slice(0, MAX_GTID_TEXT_LENGTH)}…` : text;
   return [
-    `After ${CATCH_UP_MS / 1_000} s, this cluster is still missing at least ${formatCount(countGtids(missing), "transaction")} from the source (${shown}). Keep the source writable, and check again when the cluster has caught up.`,
+    `After ${CATCH_UP_MS / 1_000} s, this cluster is still missing at least ${formatCount(countGtids(missing), "transaction")} from the source (${abbreviateGtidSet(missing)}). Keep the source writable, and check again when the cluster has caught up.`,
   ];
 }
 

@@ -13,6 +13,7 @@ import { formatCount } from "../../utils/formatCount";
 import { listWritablePrimaries } from "../core/cluster/members/leadership";
 import type { ReconcileContext } from "../core/reconciler/context";
 import {
+  isReplicaPhase,
   buildClusterRef,
   createOwnPrimaryClient,
   parseNamespacedClusterName,
@@ -83,11 +84,7 @@ export const forcedPromotionProcedure: OperationProcedure<Facts, Effect> = {
     const { phase, epoch = 0, writer } = members.leader?.site ?? {};
     const source = getSourceClusterName(situation);
     if (!members.leader) return { waitsFor: "this cluster to have a primary" };
-    if (
-      (phase !== SITE_PHASE.replica && phase !== SITE_PHASE.rejoining) ||
-      writer === undefined ||
-      source === ""
-    )
+    if (!isReplicaPhase(phase) || writer === undefined || source === "")
       return {
         waitsFor: "this cluster to become a replica (it already accepts writes, or has never replicated)",
       };

@@ -4,7 +4,7 @@
 import { findAccessDenial, formatQualifiedName } from "../../api/kinds/access";
 import { listDeclaredMembers } from "../../api/kinds/members";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
-import { countGtids, formatGtidSet, parseGtidSet, subtractGtidSet } from "../../api/mysql/gtid";
+import { countGtids, parseGtidSet, subtractGtidSet } from "../../api/mysql/gtid";
 import { parseRemoteSourceName } from "../../api/kinds/externalSource";
 import { SITE_PHASE, WRITER_ACTION, type WriterRoleResponse } from "../../api/wire/site";
 import type { MemberStatus } from "../../api/wire/memberStatus";
@@ -13,6 +13,8 @@ import { listWritablePrimaries } from "../core/cluster/members/leadership";
 import { listClusterIds } from "../core/cluster/lifecycle/siteRole";
 import type { ReconcileContext } from "../core/reconciler/context";
 import {
+  abbreviateGtidSet,
+  isReplicaPhase,
   resolvePeerAgent,
   buildClusterRef,
   createOwnPrimaryClient,
@@ -79,10 +81,7 @@ export function findForcedPromotionRejection(
     return `This cluster's data comes from cluster ID ${writer}, but ${sourceName} has a different ID. Set spec.replicaOf to the original source, or delete ${sourceName}.`;
   const [primary] = listWritablePrimaries(memberStatuses);
   const phase = primary?.site?.phase ?? SITE_PHASE.writer;
-  return primary === undefined ||
-    phase === SITE_PHASE.replica ||
-    phase === SITE_PHASE.rejoining ||
-    phase === SITE_PHASE.unconfirmed
+  return primary === undefined || isReplicaPhase(phase) || phase === SITE_PHASE.unconfirmed
     ? undefined
     : `${sourceName} is reachable, and its primary ${primary.name} accepts writes. Use a planned promotion, which loses no data, or stop ${sourceName} first.`;
 }
@@ -91,8 +90,6 @@ const findRemoteRejection = (far: SourceClusterState["remoteResponse"]): string 
   far?.status?.phase === SITE_PHASE.writer
     ? "The source cluster is reachable and accepts writes. Use a planned promotion, which loses no data, or stop the source first."
     : undefined;
-
-const MAX_GTID_TEXT_LENGTH = 200;
 
 /**
  * Describes the transactions that this cluster is missing, and what happens to them if the source comes back.
@@ -116,12 +113,10 @@ export function describePossibleDataLoss(
     parseGtidSet([...sourceGtids, remoteResponse?.gtids, missingGtids].join(",")),
     parseGtidSet(own.executed ?? ""),
   );
-  const text = formatGtidSet(missing);
-  const shown = text.length > MAX_GTID_TEXT_LENGTH ? `${text.slice(0, MAX_GTID_TEXT_LENGTH)}…` : text;
   const known =
     missing.size === 0
       ? ""
-      : ` Known to be missing: ${formatCount(countGtids(missing), "transaction")} (${shown}).`;
+      : ` Known to be missing: ${formatCount(countGtids(missing), "transaction")} (${abbreviateGtidSet(missing)}).`;
   return `${since}${known}${describeApplierError(own)}${(cluster ?? remoteResponse) ? REJOIN_NOTICE : ""}${remoteResponse ? SPLIT_BRAIN_WARNING : ""}`;
 }
 

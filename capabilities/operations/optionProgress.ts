@@ -1,9 +1,8 @@
 /** Determines why options in the spec are not yet in effect on every instance. Pure. */
 import { toBareOptionName, canonicaliseOptionName } from "../../api/mysql/options";
-import { isDynamicOption } from "../../api/plan/effectiveOptions";
+import { listOptionsNeedingRestart, isDynamicOption } from "../../api/plan/effectiveOptions";
 import type { ObservedInstance } from "../core/cluster/instance";
 import { getIntentEpoch, hasOutdatedIntent } from "../core/cluster/intent";
-import { listOptionsNeedingRestart } from "../core/cluster/options/startupOptions";
 import { findReadinessWait, listDataInstances, type OperationSituation } from "./decision";
 
 export interface OptionTrialFacts {

@@ -11,7 +11,7 @@ import { MYSQLUSER_KIND, type MySQLUser } from "../../api/kinds/mysqluser";
 import { API_VERSION, resourceNames } from "../../api/kinds/names";
 import { getClusterNamespace } from "../../api/kinds/object";
 import type { AccountInventory } from "../../api/wire/accountsInspection";
-import { AgentTooOldError, getAgentAddress } from "../../lib/agentClient/client";
+import { AgentTooOldError } from "../../lib/agentClient/client";
 import { getErrorMessage } from "../../utils/errorMessage";
 import { formatCount } from "../../utils/formatCount";
 import type { KubeObject } from "../../lib/kube/objects";
@@ -26,6 +26,7 @@ import {
   type OperationSituation,
 } from "./decision";
 import type { StepPhase, OperationStatus } from "./status";
+import { findAgentEndpoint } from "../core/lookups/agentEndpoint";
 
 const CHECK_STEP = "check the promotion";
 /** The result of an operation holds 4,000 characters, including the notes. */
@@ -118,15 +119,13 @@ async function listDeclaredResources({
 
 async function readInventory(
   context: ReconcileContext,
-  { instances, members }: OperationSituation,
+  { members }: OperationSituation,
 ): Promise<Facts["inventory"]> {
-  const primary = instances.find(({ name }) => name === members.leader?.name);
-  const address = primary && getAgentAddress(context, primary);
-  const { credentials } = context.observed;
-  if (!address || !credentials) return "this cluster has no primary";
+  const agent = findAgentEndpoint(context, members.leader?.name);
+  if (!agent) return "this cluster has no primary";
   try {
     const request = { clusterId: context.clusterId, users: [], databases: [], withInventory: true } as const;
-    const { inventory } = await context.agents.inspectAccounts(address, credentials, request);
+    const { inventory } = await context.agents.inspectAccounts(...agent, request);
     return inventory ?? "the primary did not list them";
   } catch (error) {
     return error instanceof AgentTooOldError

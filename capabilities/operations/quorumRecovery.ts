@@ -5,7 +5,6 @@
  */
 import type { QuorumRecoveryPlan } from "../../api/wire/recovery";
 import { getErrorMessage } from "../../utils/errorMessage";
-import { getAgentAddress } from "../../lib/agentClient/client";
 import type { ReconcileContext } from "../core/reconciler/context";
 import {
   buildRefusedOutcome,
@@ -20,6 +19,7 @@ import {
 import type { StepPhase, OperationStepState } from "./status";
 import { hasEmptyRaftState } from "../core/cluster/members/votes";
 import { isQuorumHiddenByCertificates } from "../core/status/certificateMismatch";
+import { findAgentEndpoint } from "../core/lookups/agentEndpoint";
 
 const ASSESS_LOSS_STEP = "ask what may be lost";
 const RECOVER_STEP = "go on alone";
@@ -183,7 +183,7 @@ async function fetchRecoveryPlan(
   context: ReconcileContext,
   situation: OperationSituation,
 ): Promise<QuorumRecoveryPlan | { readonly refusal: string }> {
-  const endpoint = findSurvivorEndpoint(context, situation);
+  const endpoint = findAgentEndpoint(context, getSurvivorName(situation));
   if (!endpoint) return { refusal: "its pod has no IP address" };
   return context.agents
     .planRecovery(...endpoint)
@@ -196,17 +196,10 @@ async function executeRecovery(
   situation: OperationSituation,
   token: string,
 ): Promise<string | undefined> {
-  const endpoint = findSurvivorEndpoint(context, situation);
+  const endpoint = findAgentEndpoint(context, getSurvivorName(situation));
   if (!endpoint) return "its pod has no IP address";
   const answer = await context.agents
     .recover(...endpoint, token)
     .catch((error: unknown) => ({ refusal: getErrorMessage(error) }));
   return "refusal" in answer ? answer.refusal : undefined;
-}
-
-function findSurvivorEndpoint(context: ReconcileContext, situation: OperationSituation) {
-  const { credentials } = context.observed;
-  const instance = situation.instances.find(({ name }) => name === getSurvivorName(situation));
-  const address = instance && getAgentAddress(context, instance);
-  return credentials && address && ([address, credentials] as const);
 }

@@ -2,11 +2,10 @@
  * Reconciles MySQLOperations, which are one-off actions that run as part of their cluster's reconciliation.
  */
 import { formatValidationProblem, type ValidationProblem } from "../../api/kinds/problem";
-import type { ControllerLogger } from "../../lib/kube/log";
 import { toObjectRef } from "../../lib/kube/objects";
 import { OpenRecordIndex } from "../core/records/openRecords";
 import { getRecordStore, emitRecordEvent } from "../core/records/store";
-import { resyncRecords } from "../core/records/resync";
+import { type RecordSweepDependencies, resyncRecords } from "../core/records/resync";
 import type {
   Reconciler,
   SuspendedCluster,
@@ -28,7 +27,6 @@ import {
   type OperationDependencies,
   type OperationStore,
 } from "./store";
-import type { KubeClient } from "../../lib/kube/port";
 import type { MySQLOperation } from "../../api/kinds/mysqloperation";
 
 export const createUnfinishedOperationIndex = (
@@ -65,21 +63,13 @@ async function handleSuspendedCluster(
 
 /** Scans all operations, deletes expired ones, and returns the keys of the clusters that have work to do. */
 export function sweepOperations(
-  {
-    kube,
-    log,
-    openRecords,
-  }: {
-    readonly kube: KubeClient;
-    readonly log?: ControllerLogger;
-    readonly openRecords: OpenRecordIndex<MySQLOperation>;
-  },
+  { kube, log, openRecords }: RecordSweepDependencies<MySQLOperation>,
   now: Date,
 ): Promise<readonly string[]> {
   const sweep = {
     kube,
     open: openRecords,
-    ...(log && { log }),
+    log,
     async expire(store: Pick<OperationStore, "kube" | "log" | "now">, operation: DefaultedOperation) {
       await store.kube.delete(toObjectRef(operation), operation.metadata.uid);
       const { ttl } = normaliseOperation(operation).spec;

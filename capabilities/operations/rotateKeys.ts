@@ -6,7 +6,6 @@
 import { ANNOTATION } from "../../api/kinds/labels";
 import { toObjectRef } from "../../lib/kube/objects";
 import { formatRfc3339 } from "../../lib/kube/time";
-import type { ObservedInstance } from "../core/cluster/instance";
 import {
   listDataInstances,
   REQUESTED_AT_KEY,
@@ -17,6 +16,7 @@ import {
   type OperationSituation,
 } from "./decision";
 import { restartProcedure } from "./restart";
+import { joinInstanceNames } from "../core/reconciler/statusFacts";
 
 interface RenewKeys {
   readonly action: "renewKeys";
@@ -56,20 +56,18 @@ function decide(situation: OperationSituation): OperationDecision<RenewKeys> {
   const members = listDataInstances(situation);
   // A pod that restarts before its agent has received the request would keep its old keys.
   const unaware = members.filter(({ member }) => (member?.keyring?.asked ?? "") < requestedAt);
-  if (unaware.length > 0) return { steps, waitsFor: `${joinNames(unaware)} to receive the rotation request` };
+  if (unaware.length > 0)
+    return { steps, waitsFor: `${joinInstanceNames(unaware)} to receive the rotation request` };
   const decision = restartProcedure.decideNext(asRestart(situation));
   if (decision.finalOutcome === undefined) return decision;
   const unrotated = members.filter(({ member }) => (member?.keyring?.rotation ?? "") < requestedAt);
   if (unrotated.length > 0)
-    return { steps: decision.steps, waitsFor: `new master keys on ${joinNames(unrotated)}` };
+    return { steps: decision.steps, waitsFor: `new master keys on ${joinInstanceNames(unrotated)}` };
   return {
     ...decision,
-    finalOutcome: buildSucceededOutcome(`Rotated the master keys on ${joinNames(members)}.`),
+    finalOutcome: buildSucceededOutcome(`Rotated the master keys on ${joinInstanceNames(members)}.`),
   };
 }
-
-const joinNames = (members: readonly ObservedInstance[]): string =>
-  members.map(({ name }) => name).join(", ");
 
 /** Presents the operation as a restart of every member that holds data, with only a restart's keys. */
 function asRestart(situation: OperationSituation): OperationSituation {

@@ -4,7 +4,6 @@
  */
 import { getErrorMessage } from "../../utils/errorMessage";
 import type { MemberStatus } from "../../api/wire/memberStatus";
-import { getAgentAddress } from "../../lib/agentClient/client";
 import type { ObservedInstance } from "../core/cluster/instance";
 import {
   describeChangeOfPrimary,
@@ -27,6 +26,7 @@ import {
   type OperationSituation,
 } from "./decision";
 import type { StepPhase, OperationStepState } from "./status";
+import { findAgentEndpoint } from "../core/lookups/agentEndpoint";
 
 const TRANSFER_STEP = "hand over";
 const OPEN_STEP = "open";
@@ -170,14 +170,12 @@ async function requestTransfer(
   { operation }: OperationSituation,
   { from, to }: Transfer,
 ): Promise<TransferResult> {
-  const { credentials } = context.observed;
-  const address = getAgentAddress(context, from);
-  if (!credentials || !address)
-    return { accepted: false, hasResponded: false, reason: `${from.name} has no IP address` };
+  const agent = findAgentEndpoint(context, from.name);
+  if (!agent) return { accepted: false, hasResponded: false, reason: `${from.name} has no IP address` };
   const reason = `MySQLOperation ${operation.metadata.name}`;
   const wanted = { reason, spare: true, ...(to !== undefined && { to }) };
   try {
-    const answer = await context.agents.transfer(address, credentials, wanted);
+    const answer = await context.agents.transfer(...agent, wanted);
     if (answer.accepted) return { accepted: true, interruptedWork: answer.loses };
     return { accepted: false, hasResponded: true, reason: answer.reason, isPostponed: answer.waits };
   } catch (error) {

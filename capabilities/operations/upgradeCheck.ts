@@ -15,7 +15,7 @@ import { REQUEUE_BLOCKED_MS } from "../core/reconciler/requeueDelays";
 import { trueCondition, findClusterCondition, stalledCondition } from "../core/reconciler/statusFacts";
 import { runSchemaCheck, SCHEMA_CHECK_PERMISSIONS, type UpgradeRequest } from "./schemaCheck";
 import { SCHEMA_RECHECK_MINUTES } from "./schemaCheckJob";
-import { SITE_PHASE } from "../../api/wire/site";
+import { isReplicaPhase } from "../core/lookups/siteClients";
 
 const NO_PRIMARY = { waitsFor: "a primary to run the upgrade check" };
 const REPLICA_CLUSTER_WARNING =
@@ -31,7 +31,7 @@ export async function checkBeforeUpgrade(
   if (!members.leader) return NO_PRIMARY;
   const phase = members.leader.site?.phase;
   // A replica cluster has only its source's accounts, so it cannot give the Job one.
-  const isReplica = phase === SITE_PHASE.replica || phase === SITE_PHASE.rejoining;
+  const isReplica = isReplicaPhase(phase);
   // The Job comes first, so that the agent does not scan the data dictionary at every poll.
   const schema = isReplica
     ? { problems: [], warnings: [REPLICA_CLUSTER_WARNING] }

@@ -8,7 +8,7 @@ import type {
   DataVerificationReport,
   DataVerificationRequest,
 } from "../../api/wire/verification";
-import { getAgentAddress, AgentTooOldError } from "../../lib/agentClient/client";
+import { AgentTooOldError } from "../../lib/agentClient/client";
 import { getErrorMessage } from "../../utils/errorMessage";
 import { replicatesFromExternalServer } from "../../api/kinds/externalSource";
 import { formatCount } from "../../utils/formatCount";
@@ -25,6 +25,7 @@ import {
 } from "./decision";
 import type { StepPhase, OperationStepState } from "./status";
 import { SITE_PHASE } from "../../api/wire/site";
+import { findAgentEndpoint } from "../core/lookups/agentEndpoint";
 
 const COMPARE_STEP = "compare";
 /** Further findings are only counted. */
@@ -65,13 +66,12 @@ async function pollComparison(
   context: ReconcileContext,
   situation: OperationSituation,
 ): Promise<OperationDecision<PollComparison>> {
-  const { credentials } = context.observed;
-  const leader = situation.instances.find(({ name }) => name === situation.members.leader?.name);
-  const address = leader && getAgentAddress(context, leader);
-  if (!credentials || !address)
+  const { leader } = situation.members;
+  const agent = findAgentEndpoint(context, leader?.name);
+  if (!leader || !agent)
     return { steps: buildStep("Running"), waitsFor: "the primary to have an IP address" };
   try {
-    const answer = await context.agents.verify(address, credentials, buildVerifyRequest(situation));
+    const answer = await context.agents.verify(...agent, buildVerifyRequest(situation));
     if ("refusal" in answer)
       return {
         steps: buildStep("Running"),

@@ -156,6 +156,6 @@ async function fallBackToClone(
   const claim = await kube.get<KubeObject>(ref);
   if (claim) await kube.delete(ref, claim.metadata.uid);
   const message = `Failed to restore ${instance} from backup ${inputsVersion}: ${reason} Cloning another instance instead.`;
-  await recordKubeEvents({ kube, ...(log && { log }) }, cluster, [{ reason: "CloneFailed", message }], now);
+  await recordKubeEvents({ kube, log }, cluster, [{ reason: "CloneFailed", message }], now);
   return releaseInstance(context, instance);
 }

@@ -28,7 +28,7 @@ import { getClientCaBundle } from "../../core/cluster/secrets/clientCaBundle";
 import { getLeadershipKey } from "../../core/cluster/members/leadership";
 import type { Reconciler } from "../../core/reconciler/reconciler";
 import type { ReconcileContext } from "../../core/reconciler/context";
-import { SITE_PHASE } from "../../../api/wire/site";
+import { isReplicaPhase } from "../../core/lookups/siteClients";
 
 export interface LeaderAgentAccess {
   /** The instance name. */
@@ -195,8 +195,7 @@ function describeSiteRole({
   );
   if (!sourceCluster || isExternalSourceName(sourceCluster.name)) return { loginKey };
   const { phase } = members.leader?.site ?? {};
-  const isReplica =
-    phase === SITE_PHASE.replica || phase === SITE_PHASE.rejoining || sourceCluster.intent.begins === true;
+  const isReplica = isReplicaPhase(phase) || sourceCluster.intent.begins === true;
   return {
     loginKey,
     source: isReplica ? sourceCluster.name : undefined,

@@ -1,7 +1,6 @@
 /** Applies the binary log retention rule to the disk usage that the members report. Pure. */
 import { getMysqlMemoryBytes } from "../../../api/kinds/mysqlcluster";
-import { collectRequestedOptions } from "../../../api/plan/effectiveOptions";
-import { computeEffectiveOptions } from "../../core/cluster/options/myCnf";
+import { computeEffectiveOptions, collectRequestedOptions } from "../../../api/plan/effectiveOptions";
 import type { ObservedInstance } from "../../core/cluster/instance";
 import type { ReconcileContext } from "../../core/reconciler/context";
 import type { ObservedArchiver, ObservedBinlogRetention } from "../../core/reconciler/observedBackups";

@@ -134,7 +134,7 @@ async function allowDeletion(
     return;
   }
   const message = `Final backup ${backup} succeeded. Deleting cluster ${name}.`;
-  await recordKubeEvents({ kube, ...(log && { log }) }, cluster, [{ reason: "Succeeded", message }], now);
+  await recordKubeEvents({ kube, log }, cluster, [{ reason: "Succeeded", message }], now);
 }
 
 /** Builds the condition that explains why the deletion is waiting. Pure. */

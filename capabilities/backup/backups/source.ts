@@ -3,7 +3,7 @@ import { MYSQL_PORT } from "../../../api/wire/agent";
 import type { MySQLBackupSpec } from "../../../api/kinds/mysqlbackup";
 import { resourceNames } from "../../../api/kinds/names";
 import { getMaxReplicaLagMs, type DefaultedCluster } from "../../core/cluster/cluster";
-import { describeInstanceState, type ObservedInstance } from "../../core/cluster/instance";
+import { isCorrupt, describeInstanceState, type ObservedInstance } from "../../core/cluster/instance";
 import { isWritablePrimary } from "../../core/cluster/members/leadership";
 
 export interface BackupSourceMember {
@@ -66,7 +66,6 @@ export function findHealthyBackupSource(
 }
 
 const isPrimary = ({ member }: ObservedInstance): boolean => isWritablePrimary(member);
-const isCorrupt = ({ member }: ObservedInstance): boolean => member?.corruption !== undefined;
 const getLagMs = ({ member }: ObservedInstance): number => member?.lagMs ?? 0;
 
 function chooseByName(members: readonly ObservedInstance[], name: string): BackupSourceChoice {

@@ -56,7 +56,7 @@ export class BackupSweeper {
       {
         kube,
         open: openRecords,
-        ...(log && { log }),
+        log,
         onListed: (found) => {
           all = found;
           historyCache.replaceAll(found);

@@ -130,12 +130,7 @@ async function warn(
 ): Promise<void> {
   const message = await findWarning?.();
   if (message === undefined) return;
-  await recordKubeEvents(
-    { kube, ...(log && { log }) },
-    cluster,
-    [{ reason: "BackupPassedOver", message }],
-    now,
-  );
+  await recordKubeEvents({ kube, log }, cluster, [{ reason: "BackupPassedOver", message }], now);
 }
 
 /** The limit of `status.bootstrapError` in the CRD. */

@@ -172,12 +172,7 @@ async function startJob(
   });
   await ensureJob(kube, job, input);
   const message = source.isCheckOnly ? `${activity}.` : `${activity} (target volume: ${claim.name}).`;
-  await recordKubeEvents(
-    { kube, ...(log && { log }) },
-    context.cluster,
-    [{ reason: "Started", message }],
-    now,
-  );
+  await recordKubeEvents({ kube, log }, context.cluster, [{ reason: "Started", message }], now);
   return { kind: "inProgress", message };
 }
 
@@ -272,7 +267,7 @@ async function recordCompletion(
   await kube.patch(getDataClaimRef(context.namespace, target.instance), { metadata: { annotations } });
   if (!outcome) return;
   const event = { reason: "Succeeded", message: outcome.message } as const;
-  await recordKubeEvents({ kube, ...(log && { log }) }, cluster, [event], now);
+  await recordKubeEvents({ kube, log }, cluster, [event], now);
 }
 
 /** Returns whether the claim never bound, and its class or size has since been corrected in the spec. */

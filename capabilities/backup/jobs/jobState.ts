@@ -10,6 +10,7 @@ import type { Pod } from "../../../lib/kube/objects";
 import { describeJobBlocker } from "./podBlockers";
 import type { StoredKubeEvent } from "../../../lib/kube/events";
 import type { Job } from "./jobs";
+import { tryParseJson } from "../../../utils/tryParseJson";
 
 export type BackupJobState<Result> =
   /** `cause` is a `waitsFor` phrase. `isBlocked` means that the blocker may not resolve automatically. */
@@ -106,12 +107,8 @@ function describeExit(ended: Terminated): string {
 }
 
 function tryParseObject(text: string | undefined): object | undefined {
-  try {
-    const value: unknown = JSON.parse(text ?? "");
-    return typeof value === "object" && value !== null ? value : undefined;
-  } catch {
-    return undefined;
-  }
+  const value = tryParseJson(text ?? "");
+  return typeof value === "object" && value !== null ? value : undefined;
 }
 
 function parseProgress(text: string | undefined): JobProgress | undefined {

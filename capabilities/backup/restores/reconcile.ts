@@ -13,7 +13,6 @@ import {
 import { getErrorMessage } from "../../../utils/errorMessage";
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import { formatAdmissionDenial } from "../../../api/kinds/problem";
-import { getAgentAddress } from "../../../lib/agentClient/client";
 import { isStopRequested } from "../../core/cluster/cluster";
 import {
   getRecordStoreFromContext,
@@ -61,6 +60,7 @@ import {
   type DataSwapInput,
   type DataSwapStep,
 } from "./swap";
+import { findAgentEndpoint } from "../../core/lookups/agentEndpoint";
 
 export async function reconcileRestores(
   context: ReconcileContext,
@@ -278,14 +278,12 @@ async function requestSwitchover(
   from: string,
 ): Promise<void> {
   const { instance: to = "" } = restore.status ?? {};
-  const leader = context.observed.instances?.find(({ name }) => name === from);
-  const address = leader && getAgentAddress(context, leader);
-  const { credentials } = context.observed;
+  const agent = findAgentEndpoint(context, from);
   const waitsFor = `the switchover from ${from} to ${to}`;
-  if (!credentials || !address) return recordRestoreWait(store, restore, waitsFor);
+  if (!agent) return recordRestoreWait(store, restore, waitsFor);
   const reason = `MySQLRestore ${restore.metadata.name}`;
   const answer = await context.agents
-    .transfer(address, credentials, { to, reason, spare: true })
+    .transfer(...agent, { to, reason, spare: true })
     .catch((error: unknown) => ({ accepted: false as const, reason: getErrorMessage(error) }));
   await recordRestoreWait(store, restore, answer.accepted ? waitsFor : `${waitsFor}: ${answer.reason}`);
 }
@@ -309,13 +307,10 @@ async function sendToAgent(
   restore: MySQLRestore,
   request: InPlaceRestoreRequest,
 ): Promise<AgentResponse> {
-  const { instance = "" } = restore.status ?? {};
-  const found = context.observed.instances?.find(({ name }) => name === instance);
-  const address = found && getAgentAddress(context, found);
-  const { credentials } = context.observed;
-  if (!credentials || !address) return { unreachable: "its pod is not running" };
+  const agent = findAgentEndpoint(context, restore.status?.instance);
+  if (!agent) return { unreachable: "its pod is not running" };
   return context.agents
-    .restore(address, credentials, request)
+    .restore(...agent, request)
     .catch((error: unknown) => ({ unreachable: `its agent did not respond (${getErrorMessage(error)})` }));
 }
 

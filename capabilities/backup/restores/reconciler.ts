@@ -4,12 +4,10 @@
  * runs the restore.
  */
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
-import { formatValidationProblem } from "../../../api/kinds/problem";
-import type { ControllerLogger } from "../../../lib/kube/log";
-import type { KubeClient } from "../../../lib/kube/port";
+import { type ValidationProblem, formatValidationProblem } from "../../../api/kinds/problem";
 import { OpenRecordIndex } from "../../core/records/openRecords";
 import { getRecordStore, getRecordStoreFromContext, readOpenRecords } from "../../core/records/store";
-import { resyncRecords } from "../../core/records/resync";
+import { type RecordSweepDependencies, resyncRecords } from "../../core/records/resync";
 import type {
   Reconciler,
   SuspendedCluster,
@@ -107,27 +105,15 @@ const describeWriteOutage = ({ status }: MySQLRestore): string =>
 
 /** Sweeps all restores and returns the keys of the clusters that need a reconcile. */
 export function sweepRestores(
-  {
-    kube,
-    log,
-    openRecords,
-  }: {
-    readonly kube: KubeClient;
-    readonly log?: ControllerLogger;
-    readonly openRecords: OpenRecordIndex<MySQLRestore>;
-  },
+  { kube, log, openRecords }: RecordSweepDependencies<MySQLRestore>,
   now: Date,
 ): Promise<readonly string[]> {
   const sweep = {
     kube,
     open: openRecords,
-    ...(log && { log }),
+    log,
     expire: () => Promise.resolve(),
-    onNamespaceDenied: (
-      store: RestoreRecordStore,
-      restore: MySQLRestore,
-      problem: Parameters<typeof formatValidationProblem>[0],
-    ) =>
+    onNamespaceDenied: (store: RestoreRecordStore, restore: MySQLRestore, problem: ValidationProblem) =>
       finishRestore(store, restore, {
         phase: "Failed",
         reason: "Refused",

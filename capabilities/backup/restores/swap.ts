@@ -10,6 +10,7 @@ import type { ObservedInstance } from "../../core/cluster/instance";
 import { reportsPrimaryRole } from "../../core/cluster/members/leadership";
 import type { ClusterMembers } from "../../core/cluster/members/members";
 import { type InactiveData, INACTIVE_DATA } from "../../../api/wire/restore";
+import { joinInstanceNames } from "../../core/reconciler/statusFacts";
 
 export interface DataSwapInput {
   readonly restore: MySQLRestore;
@@ -77,9 +78,11 @@ export function decideStepBeforeDataSwap(situation: DataSwapInput): DataSwapStep
     return wait("one minute before retrying the data swap");
   const silent = electable.filter(({ member }) => member === undefined);
   if (silent.length > 0)
-    return wait(`${joinNames(silent)} to respond, because every instance must acknowledge the data swap`);
+    return wait(
+      `${joinInstanceNames(silent)} to respond, because every instance must acknowledge the data swap`,
+    );
   const old = electable.filter(({ member }) => member === undefined || !agentReportsClosedState(member));
-  if (old.length > 0) return wait(`${joinNames(old)} to be upgraded to the current agent version`);
+  if (old.length > 0) return wait(`${joinInstanceNames(old)} to be upgraded to the current agent version`);
   if (selectDataToSwapIn(restore) === INACTIVE_DATA.previous) return { action: "close" };
   if (leader === undefined) return wait("a primary");
   return leader.name === instance ? { action: "close" } : { action: "transfer", from: leader.name };
@@ -113,12 +116,12 @@ function decideWhileClosing({ restore, members, clusterId, now }: DataSwapInput)
   const open = members.electable.filter(({ member }) => !hasAcknowledgedClosure(member, clusterId));
   if (open.length === 0) return { action: "requestSwap" };
   const sinceMs = now.getTime() - Date.parse(restore.status?.swap?.closedTime ?? "");
-  const reason = `${joinNames(open)} did not stop serving within ${CLOSE_TIMEOUT_MS / 1_000} seconds`;
+  const reason = `${joinInstanceNames(open)} did not stop serving within ${CLOSE_TIMEOUT_MS / 1_000} seconds`;
   // A member that has already swapped its data has a new cluster ID, so only another swap can undo that.
   const canReopen = restore.status?.swap?.failure === undefined;
   return canReopen && sinceMs > CLOSE_TIMEOUT_MS
     ? { action: "reopen", reason }
-    : wait(`${joinNames(open)} to stop serving for the data swap`);
+    : wait(`${joinInstanceNames(open)} to stop serving for the data swap`);
 }
 
 /** A member with a different cluster ID, from an earlier swap, cannot become the others' primary. */
@@ -138,7 +141,4 @@ function decideWhileOpening(
   const reason = `${name} did not start serving the restored data within ${OPEN_TIMEOUT_MS / 60_000} minutes: ${cause ?? phase}`;
   return { action: "rollBack", reason };
 }
-
-const joinNames = (instances: readonly ObservedInstance[]): string =>
-  instances.map(({ name }) => name).join(", ");
 const wait = (waitsFor: string): DataSwapStep => ({ action: "wait", waitsFor });

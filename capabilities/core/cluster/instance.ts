@@ -127,6 +127,8 @@ export function describeInstanceState({
   return pod.phase === "Running" ? "agent is not responding" : `pod is ${pod.phase ?? "Pending"}`;
 }
 
+export const isCorrupt = ({ member }: ObservedInstance): boolean => member?.corruption !== undefined;
+
 export const hasStartupProblem = ({
   pod,
   podRejection,

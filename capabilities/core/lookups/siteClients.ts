@@ -1,9 +1,5 @@
 /** Clients for sending replication requests to the agents of this cluster and of its peer cluster. */
-import {
-  getAgentAddress,
-  type AgentAddress,
-  type AgentTlsCredentials,
-} from "../../../lib/agentClient/client";
+import { getAgentAddress } from "../../../lib/agentClient/client";
 import { API_VERSION, resourceNames } from "../../../api/kinds/names";
 import {
   SITE_PHASE,
@@ -15,6 +11,8 @@ import type { Pod } from "../../../lib/kube/objects";
 import { readSecret, decodeSecretValue } from "../cluster/secrets/secrets";
 import type { ReconcileContext } from "../reconciler/context";
 import { getInstancePodRef } from "../cluster/objects";
+import { type AgentEndpoint, findAgentEndpoint } from "./agentEndpoint";
+import { formatGtidSet, type GtidSet } from "../../../api/mysql/gtid";
 
 export interface NamespacedClusterName {
   readonly name: string;
@@ -39,15 +37,27 @@ export interface SitePrimaryClient {
   order(request: WriterRoleRequest): Promise<WriterRoleResponse>;
 }
 
+/** Returns the primary's status and executed GTIDs without waiting, and changes nothing. */
+export const READ_SITE_STATE = { do: WRITER_ACTION.awaitGtids, gtids: "", forMs: 0 } as const;
+
+/** The cluster replicates from the other one, or is about to after a forced demotion. */
+export const isReplicaPhase = (phase: string | undefined): boolean =>
+  phase === SITE_PHASE.replica || phase === SITE_PHASE.rejoining;
+
+const MAX_GTID_TEXT_LENGTH = 200;
+
+/** Formats a GTID set for a message, and shortens a long one. */
+export function abbreviateGtidSet(gtids: GtidSet): string {
+  const text = formatGtidSet(gtids);
+  return text.length > MAX_GTID_TEXT_LENGTH ? `${text.slice(0, MAX_GTID_TEXT_LENGTH)}…` : text;
+}
+
 export function createOwnPrimaryClient(
   context: ReconcileContext,
   name: string,
 ): SitePrimaryClient | undefined {
-  const { credentials, instances = [] } = context.observed;
-  const instance = instances.find((one) => one.name === name);
-  const address = instance && getAgentAddress(context, instance);
-  if (!credentials || !address) return undefined;
-  return { order: (request) => context.agents.sendSiteCommand(address, credentials, request) };
+  const agent = findAgentEndpoint(context, name);
+  return agent && { order: (request) => context.agents.sendSiteCommand(...agent, request) };
 }
 
 /**
@@ -82,7 +92,7 @@ export async function resolvePeerAgent(
   { kube }: ReconcileContext,
   { name: clusterName, namespace }: NamespacedClusterName,
   instance: string,
-): Promise<readonly [AgentAddress, AgentTlsCredentials] | undefined> {
+): Promise<AgentEndpoint | undefined> {
   const [pod, secret] = await Promise.all([
     kube.get<Pod>(getInstancePodRef(namespace, instance)),
     readSecret(kube, namespace, resourceNames.agentSecret(clusterName)),

@@ -16,6 +16,12 @@ const MAX_EXPIRED_PER_RESYNC = 100;
 const MAX_ANNOTATED_PER_RESYNC = 50;
 const MAX_REJECTED_PER_RESYNC = 20;
 
+export interface RecordSweepDependencies<R extends ClusterRecordResource> {
+  readonly kube: KubeClient;
+  readonly log?: ControllerLogger;
+  readonly openRecords: OpenRecordIndex<R>;
+}
+
 export interface RecordResyncOptions<R extends ClusterRecordResource> {
   readonly kube: KubeClient;
   readonly log?: ControllerLogger;
@@ -43,7 +49,7 @@ export async function resyncRecords<R extends ClusterRecordResource & KubeObject
     trim: trim as (object: KubeObject) => KubeObject,
   });
   options.onListed?.(all);
-  const store = { kube, now, ...(log && { log }) };
+  const store = { kube, now, log };
   const keys = open.replace(all);
   const old = all.filter((record) => isExpired?.(record, now) && !options.isExemptFromExpiry?.(record));
   await processIndependently(store, takeRoundRobinByNamespace(old, MAX_EXPIRED_PER_RESYNC), (record) =>

@@ -61,7 +61,7 @@ export function getRecordStore<R extends ClusterRecordResource>(
 ): ClusterRecordStore<R> | undefined {
   const allowsNamespace = createAllowedNamespaceCheck(key, cluster);
   if (open.listForCluster(key, allowsNamespace).length === 0) return undefined;
-  return { kube, open, now, cluster: key, allowsNamespace, ...(log && { log }) };
+  return { kube, open, now, cluster: key, allowsNamespace, log };
 }
 
 export function getRecordStoreFromContext<R extends ClusterRecordResource>(
@@ -138,7 +138,7 @@ export async function emitRecordEvent(
   reason: EventReason,
   message: string,
 ): Promise<void> {
-  await recordKubeEvents({ kube, ...(log && { log }) }, record, [{ reason, message }], now);
+  await recordKubeEvents({ kube, log }, record, [{ reason, message }], now);
 }
 
 /**

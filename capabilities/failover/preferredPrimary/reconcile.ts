@@ -6,7 +6,6 @@ import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import { getInstanceWeight } from "../../../api/plan/groups";
 import { isAnyWindowOpen } from "../../../api/plan/windows";
-import { getAgentAddress } from "../../../lib/agentClient/client";
 import { wasElectedInNextTerm } from "../../core/cluster/members/leadership";
 import type { ReconcileContext } from "../../core/reconciler/context";
 import type { ObservedClusterState } from "../../core/reconciler/observed";
@@ -14,6 +13,7 @@ import { describePendingDisruption } from "../../core/reconciler/pendingEffects"
 import { describeScalingWait, isRollingRestartActive } from "../../core/status/scaling";
 import { decidePreferredPrimaryStep, type WeightedVoter } from "./decide";
 import { decideSlowDiskStep, findSlowDiskFailbackWait } from "./slowDisk";
+import { findAgentEndpoint } from "../../core/lookups/agentEndpoint";
 
 /** The primary refuses a target with more lag, because writes would pause for as long. */
 const MAX_TARGET_LAG_MS = 2_000;
@@ -97,11 +97,8 @@ function findSlowDiskBlocker(context: ReconcileContext): string | undefined {
 
 /** A request that fails is repeated by the next reconcile. */
 async function requestDiskTest(context: ReconcileContext, name: string | undefined): Promise<void> {
-  const { credentials, instances = [] } = context.observed;
-  const instance = instances.find((one) => one.name === name);
-  const address = instance && getAgentAddress(context, instance);
-  if (!credentials || !address) return;
-  await context.agents.testDisk(address, credentials).catch(() => undefined);
+  const agent = findAgentEndpoint(context, name);
+  if (agent) await context.agents.testDisk(...agent).catch(() => undefined);
 }
 
 const toObservation = ({
@@ -171,12 +168,10 @@ async function requestSwitchover(
   target: string,
   reason: string,
 ): Promise<string | undefined> {
-  const { credentials, instances = [] } = context.observed;
-  const from = instances.find(({ name }) => name === context.members.leader?.name);
-  const address = from && getAgentAddress(context, from);
-  if (!credentials || !address) return "the primary to become reachable";
+  const agent = findAgentEndpoint(context, context.members.leader?.name);
+  if (!agent) return "the primary to become reachable";
   const request = { to: target, reason, spare: true };
-  const answer = await context.agents.transfer(address, credentials, request).catch(getErrorMessage);
+  const answer = await context.agents.transfer(...agent, request).catch(getErrorMessage);
   if (typeof answer === "string") return `the primary to respond (${answer})`;
   return answer.accepted ? undefined : `the primary to accept the switchover (${answer.reason})`;
 }

@@ -2,22 +2,15 @@
  * Detects a replica cluster that has transactions which its source has lost. MySQL keeps replicating
  * regardless.
  */
-import {
-  countGtids,
-  filterGtidSet,
-  formatGtidSet,
-  parseGtidSet,
-  subtractGtidSet,
-} from "../../../api/mysql/gtid";
+import { countGtids, filterGtidSet, parseGtidSet, subtractGtidSet } from "../../../api/mysql/gtid";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { formatCount } from "../../../utils/formatCount";
 import type { ReconcileContext } from "../../core/reconciler/context";
 import type { ObservedClusterState } from "../../core/reconciler/observed";
-import type { SitePrimaryClient } from "../../core/lookups/siteClients";
+import { abbreviateGtidSet, READ_SITE_STATE, type SitePrimaryClient } from "../../core/lookups/siteClients";
 import { findPeerSiteLeader } from "./peer";
-import { SITE_PHASE, WRITER_ACTION } from "../../../api/wire/site";
+import { SITE_PHASE } from "../../../api/wire/site";
 
-const MAX_GTID_TEXT_LENGTH = 200;
 /** A primary commits a heartbeat row every five seconds. */
 const MAX_SOURCE_SILENCE_MS = 10_000;
 
@@ -29,17 +22,11 @@ export async function findSiteDivergence(
   replicaGtids: string,
   source: SitePrimaryClient,
 ): Promise<string | undefined> {
-  const { gtids, clusterUuids = [] } = await source.order({
-    do: WRITER_ACTION.awaitGtids,
-    gtids: "",
-    forMs: 0,
-  });
+  const { gtids, clusterUuids = [] } = await source.order(READ_SITE_STATE);
   const extra = subtractGtidSet(parseGtidSet(replicaGtids), parseGtidSet(gtids));
   const lost = filterGtidSet(extra, (uuid) => clusterUuids.includes(uuid));
   if (lost.size === 0) return undefined;
-  const text = formatGtidSet(lost);
-  const shown = text.length > MAX_GTID_TEXT_LENGTH ? `${text.slice(0, MAX_GTID_TEXT_LENGTH)}…` : text;
-  return `the replica cluster has ${formatCount(countGtids(lost), "transaction")} that its source has lost (${shown}). Save the rows you need, then copy the source again with a MySQLRestore that has followed: true`;
+  return `the replica cluster has ${formatCount(countGtids(lost), "transaction")} that its source has lost (${abbreviateGtidSet(lost)}). Save the rows you need, then copy the source again with a MySQLRestore that has followed: true`;
 }
 
 export async function checkSiteDivergence(

@@ -6,7 +6,7 @@
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { containsGtidSet, parseGtidSet } from "../../../api/mysql/gtid";
 import { formatCount } from "../../../utils/formatCount";
-import type { SitePrimaryClient } from "../../core/lookups/siteClients";
+import { READ_SITE_STATE, type SitePrimaryClient } from "../../core/lookups/siteClients";
 import { MARK_GTIDS_TIMEOUT_MS } from "./siteSwitchover";
 import { SITE_PHASE, WRITER_ACTION } from "../../../api/wire/site";
 
@@ -36,12 +36,7 @@ export async function advanceSiteRejoin(
   returning: RejoiningSite,
   writer: WriterSite,
 ): Promise<SiteRejoinProgress> {
-  const {
-    status,
-    gtids,
-    purged = "",
-    base = "",
-  } = await writer.leader.order({ do: WRITER_ACTION.awaitGtids, gtids: "", forMs: 0 });
+  const { status, gtids, purged = "", base = "" } = await writer.leader.order(READ_SITE_STATE);
   const { epoch = -1, former = "" } = status.taken ?? {};
   // Until the takeover is complete, the writer may still receive transactions from the deposed cluster.
   if (status.phase !== SITE_PHASE.writer || epoch !== returning.epoch || !returning.ids.includes(former))

@@ -15,6 +15,7 @@ import {
 import type { ReconcileContext } from "../../core/reconciler/context";
 import type { ObservedClusterState } from "../../core/reconciler/observed";
 import {
+  READ_SITE_STATE,
   buildClusterRef,
   createRemotePrimaryClient,
   createOwnPrimaryClient,
@@ -75,11 +76,7 @@ async function assistRejoin(
   { cluster, observed }: ReconcileContext,
   localPrimary: SitePrimaryClient,
 ): Promise<string | undefined> {
-  const { toNote = [] } = await createRemotePrimaryClient(localPrimary).order({
-    do: WRITER_ACTION.awaitGtids,
-    gtids: "",
-    forMs: 0,
-  });
+  const { toNote = [] } = await createRemotePrimaryClient(localPrimary).order(READ_SITE_STATE);
   const waitsFor = await markDiscardedGtidsExecuted(toNote, {
     leader: localPrimary,
     unreadyMembers: listUnreadyInstances(cluster.status),

@@ -13,7 +13,12 @@ import {
 } from "../../../api/wire/site";
 import type { ReconcileContext } from "../../core/reconciler/context";
 import type { ObservedClusterState } from "../../core/reconciler/observed";
-import { buildClusterRef, createOwnPrimaryClient } from "../../core/lookups/siteClients";
+import {
+  isReplicaPhase,
+  READ_SITE_STATE,
+  buildClusterRef,
+  createOwnPrimaryClient,
+} from "../../core/lookups/siteClients";
 import { decideSiteRole } from "./decideRole";
 import { findPeerSiteLeader } from "./peer";
 
@@ -24,7 +29,7 @@ export async function recordSiteRole(
 ): Promise<void> {
   const recorded = readMinimumWriterEpoch(context.cluster);
   if (phase === SITE_PHASE.writer && recorded > 0) await annotate(context, ANNOTATION.writerEpoch, null);
-  if ((phase !== SITE_PHASE.replica && phase !== SITE_PHASE.rejoining) || writer === undefined) return;
+  if (!isReplicaPhase(phase) || writer === undefined) return;
   if (recorded === Infinity || recorded <= epoch)
     await annotate(context, ANNOTATION.writerEpoch, formatWriterEpoch(epoch + 1));
   if (epoch > (readForcedTakeover(context.cluster)?.epoch ?? Infinity))
@@ -97,9 +102,7 @@ async function readPeer(
   leader: string,
 ): Promise<SiteReplicationStatus | undefined> {
   const peer = await findPeerSiteLeader(context, leader);
-  const answer = await peer
-    ?.order({ do: WRITER_ACTION.awaitGtids, gtids: "", forMs: 0 })
-    .catch(() => undefined);
+  const answer = await peer?.order(READ_SITE_STATE).catch(() => undefined);
   return answer?.status;
 }
 

@@ -6,7 +6,7 @@
 import { formatGtidSet, parseGtidSet, subtractGtidSet, type GtidSet } from "../../../api/mysql/gtid";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import { formatCount } from "../../../utils/formatCount";
-import type { SitePrimaryClient } from "../../core/lookups/siteClients";
+import { READ_SITE_STATE, type SitePrimaryClient } from "../../core/lookups/siteClients";
 import { findSiteDivergence } from "./divergence";
 import { SITE_PHASE, WRITER_ACTION } from "../../../api/wire/site";
 
@@ -93,7 +93,7 @@ async function checkTargetLag(
 ): Promise<SiteSwitchoverResult | undefined> {
   const missingCounts: number[] = [];
   for (let attempt = 0; attempt < MAX_LAG_CHECKS; attempt++) {
-    const { gtids } = await from.order({ do: WRITER_ACTION.awaitGtids, gtids: "", forMs: 0 });
+    const { gtids } = await from.order(READ_SITE_STATE);
     const {
       status,
       missing,

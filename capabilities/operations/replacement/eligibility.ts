@@ -2,7 +2,7 @@
 import { parseDurationMs } from "../../../api/kinds/duration";
 import { readFencedInstances } from "../../../api/kinds/fences";
 import { computeElectionQuorum } from "../../../api/plan/quorum";
-import { getErrantGtids, type ObservedInstance } from "../../core/cluster/instance";
+import { isCorrupt, getErrantGtids, type ObservedInstance } from "../../core/cluster/instance";
 import type { ReconcileContext } from "../../core/reconciler/context";
 import { describeScalingWait } from "../../core/status/scaling";
 import { ZONE_DURABILITY } from "../../../api/wire/memberStatus";
@@ -31,8 +31,6 @@ export interface ReplacementBlocker {
 
 export const getReplacementDelayMs = ({ cluster }: Pick<ReplacementContext, "cluster">): number =>
   parseDurationMs(cluster.spec.failover.replaceAfter ?? 0);
-
-export const isCorrupt = ({ member }: ObservedInstance): boolean => member?.corruption !== undefined;
 
 export const advisePerformingRebuild = ({ name, kind }: ObservedInstance): string =>
   kind === "witness"

@@ -4,7 +4,7 @@ import { usesEphemeralStorage } from "../../../api/kinds/ephemeralStorage";
 import { resourceNames } from "../../../api/kinds/names";
 import { isForbiddenError } from "../../../lib/kube/errors";
 import type { TypedKubeObject } from "../../../lib/kube/objects";
-import type { ObservedInstance } from "../../core/cluster/instance";
+import { isCorrupt, type ObservedInstance } from "../../core/cluster/instance";
 import {
   findVolumeReplacementProblem,
   listExtraVolumeRequests,
@@ -20,7 +20,6 @@ import {
   advisePerformingRebuild,
   describeDelay,
   getReplacementDelayMs,
-  isCorrupt,
   type ReplacementContext,
   type ReplacementBlocker,
 } from "./eligibility";

@@ -5,7 +5,7 @@
  */
 import { getReplacedInstanceName, type MySQLOperation } from "../../../api/kinds/mysqloperation";
 import { getInstanceName } from "../../../api/kinds/names";
-import type { ObservedInstance } from "../../core/cluster/instance";
+import { isCorrupt, type ObservedInstance } from "../../core/cluster/instance";
 import { describeMembershipWait } from "../../core/cluster/members/votes";
 import {
   buildCancelledOutcome,
@@ -19,7 +19,7 @@ import {
 import { determineStage, MEMBER_KEY, rebuildProcedure } from "../rebuild";
 import type { RebuildFacts, WipeVolumeEffect } from "../rebuildVolumes";
 import type { StepPhase, OperationStepState } from "../status";
-import { findMemberBlocker, findMissingCopies, isCorrupt } from "./eligibility";
+import { findMemberBlocker, findMissingCopies } from "./eligibility";
 import { checkPlacement, type PlacementVerdict } from "./placement";
 
 /** A waiting operation blocks all others, including the one that recovers from quorum loss. */

@@ -11,7 +11,7 @@ import { recordKubeEvents } from "../../../lib/kube/events";
 import { formatRfc3339 } from "../../../lib/kube/time";
 import { isStopRequested } from "../../core/cluster/cluster";
 import { isClusterBeingDeleted } from "../../core/cluster/lifecycle/deletionProtection";
-import type { ObservedInstance } from "../../core/cluster/instance";
+import { isCorrupt, type ObservedInstance } from "../../core/cluster/instance";
 import type { ReconcileContext } from "../../core/reconciler/context";
 import type { ObservedClusterState } from "../../core/reconciler/observed";
 import type { ClusterStatusChange, Reconciler } from "../../core/reconciler/reconciler";
@@ -20,7 +20,6 @@ import { isOperationFinished } from "../status";
 import {
   advisePerformingRebuild,
   findMemberBlocker,
-  isCorrupt,
   measureSilenceMs,
   type ReplacementBlocker,
 } from "./eligibility";

@@ -21,7 +21,6 @@ import { serializePodTemplateFields } from "../../../api/plan/rollout";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
 import { MY_CNF_KEY, getPoolMyCnfKey } from "../../core/cluster/options/configFiles";
 import { addKeyProvider, selectKeyProvider } from "../../core/cluster/pods/keyProvider";
-import type { MyCnfOptions } from "../../core/cluster/options/myCnf";
 import {
   buildPodTemplate,
   buildDownwardApiEnvVar,
@@ -42,6 +41,7 @@ import { buildPodEncryptionSettings } from "./encryption";
 import { buildExtraVolumeMounts } from "./extraVolumes";
 import { withAutoscalerAnnotations } from "./nodeAutoscalers";
 import { buildDataVolumeMount } from "./emptyDirStorage";
+import type { MyCnfOptions } from "../../../api/plan/effectiveOptions";
 
 /** Leaves space for a dump that a user creates in the pod. */
 const TMP_LIMIT = "10Gi";

@@ -2,11 +2,11 @@
 import type { ContainerResources } from "../../../api/plan/resize";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
 import type { ObservedInstance } from "../../core/cluster/instance";
-import { listOptionsNeedingRestart } from "../../core/cluster/options/startupOptions";
 import { buildMysqlResources } from "../../core/cluster/pods/resources";
 import { evaluatePodResize } from "../../core/cluster/pods/podResize";
 import type { Pod, StatefulSet } from "../../../lib/kube/objects";
 import { computePodRevision, type MemberPodInput } from "./pod";
+import { listOptionsNeedingRestart } from "../../../api/plan/effectiveOptions";
 
 type ResizeFields = Pick<ObservedInstance, "pod" | "target" | "pendingResize">;
 

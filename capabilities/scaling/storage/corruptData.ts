@@ -1,8 +1,6 @@
 /** Describes corrupt data and its remedy for the StorageHealthy condition. Pure. */
-import type { ObservedInstance } from "../../core/cluster/instance";
+import { isCorrupt, type ObservedInstance } from "../../core/cluster/instance";
 import { findClusterCondition, type ClusterStatusContext } from "../../core/reconciler/statusFacts";
-
-const isCorrupt = ({ member }: ObservedInstance): boolean => member?.corruption !== undefined;
 
 const NO_INTACT_COPY =
   "No other member is known to have an intact copy. Drop each corrupt table and reload it from a dump, or restore a backup (docs/storage.md).";

@@ -5,7 +5,11 @@
 import { createHash } from "node:crypto";
 import { readForcedDemotion } from "../../../api/kinds/deposed";
 import { ANNOTATION, buildClusterLabels } from "../../../api/kinds/labels";
-import { collectRequestedOptions } from "../../../api/plan/effectiveOptions";
+import {
+  computeEffectiveOptions,
+  type MyCnfOptions,
+  collectRequestedOptions,
+} from "../../../api/plan/effectiveOptions";
 import { INSTANCES_GROUP, listDeclaredMembers, type PodTemplateGroup } from "../../../api/kinds/members";
 import { getMysqlMemoryBytes } from "../../../api/kinds/mysqlcluster";
 import { resourceNames } from "../../../api/kinds/names";
@@ -19,7 +23,7 @@ import { getRequestedPodResources } from "../../core/cluster/pods/podResize";
 import type { ReconcileContext } from "../../core/reconciler/context";
 import { buildClusterOwnerReference, type KubeObject } from "../../../lib/kube/objects";
 import { CACHED_FILE_OPTIONS_KEY, MY_CNF_KEY, getPoolMyCnfKey } from "../../core/cluster/options/configFiles";
-import { computeEffectiveOptions, renderMyCnf, type MyCnfOptions } from "../../core/cluster/options/myCnf";
+import { renderMyCnf } from "../../core/cluster/options/myCnf";
 import { type ObservedClusterState, appendNameConflicts } from "../../core/reconciler/observed";
 import { listInstanceStatefulSets } from "../../core/cluster/objects";
 

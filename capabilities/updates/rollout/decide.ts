@@ -18,6 +18,7 @@ import {
   type RolloutDelay,
   type RolloutPacing,
 } from "./pacing";
+import { joinInstanceNames } from "../../core/reconciler/statusFacts";
 
 export interface RolloutInput {
   readonly members: ClusterMembers;
@@ -54,7 +55,7 @@ export function decideRolloutStep(input: RolloutInput): RolloutStep {
   const all = [...restarts.outdated.keys()];
   if (all.length === 0) return { do: "nothing" };
   const due = selectRestartableInstances(all, strategy);
-  if (due.length === 0) return wait(`the pods of ${joinNames(all)} to be deleted manually`);
+  if (due.length === 0) return wait(`the pods of ${joinInstanceNames(all)} to be deleted manually`);
   const blocked = due.filter(isMemberPodBlocked);
   // A blocked voter is never skipped, because a source must not run a newer version than its replicas.
   const first = blocked.find(({ kind }) => kind !== "learner");
@@ -185,6 +186,3 @@ const suggestRebuild = ({ name, member }: ObservedInstance): string =>
 /** Whether mysqld exits during startup. Such a pod is replaced, so that a spec change can fix it. */
 const isBroken = ({ pod, member }: ObservedInstance): boolean =>
   pod?.terminating === false && member?.cause !== undefined && !member.ready && member.mysqld !== "running";
-
-const joinNames = (instances: readonly ObservedInstance[]): string =>
-  instances.map(({ name }) => name).join(", ");

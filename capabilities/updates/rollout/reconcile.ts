@@ -21,6 +21,7 @@ import type { RolloutPacing } from "./pacing";
 import { checkReplacement, getTemplateHold } from "../../core/restarts/preflight/check";
 import { deleteTrialPods } from "../../core/restarts/preflight/trial";
 import { getInstancePodRef } from "../../core/cluster/objects";
+import { findAgentEndpoint } from "../../core/lookups/agentEndpoint";
 
 type StepResult = Pick<
   RolloutProgress,
@@ -146,13 +147,10 @@ async function runPreflight(
 
 /** Returns what the rollout waits for next. */
 async function requestSwitchover(context: ReconcileContext, from: ObservedInstance): Promise<string> {
-  const { credentials } = context.observed;
-  const address = getAgentAddress(context, from);
-  if (!credentials || !address) return `${from.name} to respond`;
+  const agent = findAgentEndpoint(context, from.name);
+  if (!agent) return `${from.name} to respond`;
   const reason = "rolling restart";
-  const response = await context.agents
-    .transfer(address, credentials, { reason, spare: true })
-    .catch(getErrorMessage);
+  const response = await context.agents.transfer(...agent, { reason, spare: true }).catch(getErrorMessage);
   if (typeof response === "string") return `${from.name} to switch over: ${response}`;
   return response.accepted
     ? `${from.name} to switch over`

@@ -3,6 +3,7 @@
  * applied.
  */
 import type { MyCnfOptions } from "../../../../api/plan/effectiveOptions";
+import { tryParseJson } from "../../../../utils/tryParseJson";
 
 export { selectDynamicOptions, listOptionsNeedingRestart } from "../../../../api/plan/effectiveOptions";
 
@@ -11,10 +12,6 @@ export const STARTUP_OPTIONS_ANNOTATION = "porpoise.dev/config";
 
 /** Returns undefined if the JSON is missing or invalid. */
 export function parseOptionsJson(json: string | undefined): MyCnfOptions | undefined {
-  try {
-    const value: unknown = JSON.parse(json ?? "");
-    return typeof value === "object" && value !== null ? (value as MyCnfOptions) : undefined;
-  } catch {
-    return undefined;
-  }
+  const value = tryParseJson(json ?? "");
+  return typeof value === "object" && value !== null ? (value as MyCnfOptions) : undefined;
 }

@@ -15,6 +15,7 @@ import {
   type ContainerResources,
 } from "../../../../api/plan/resize";
 import type { Pod, StatefulSet } from "../../../../lib/kube/objects";
+import { tryParseJson } from "../../../../utils/tryParseJson";
 
 /** Stored as JSON in an annotation of the StatefulSet. */
 export interface PodResizeRecord {
@@ -77,12 +78,9 @@ function readPodResizeRecord(
   holder: StatefulSet | Pod | undefined,
   uid: string | undefined,
 ): PodResizeRecord | undefined {
-  try {
-    const record = JSON.parse(holder?.metadata.annotations?.[ANNOTATION.resize] ?? "{}") as PodResizeRecord;
-    return uid !== undefined && record.pod === uid ? record : undefined;
-  } catch {
-    return undefined;
-  }
+  const text = holder?.metadata.annotations?.[ANNOTATION.resize] ?? "";
+  const record = tryParseJson(text) as PodResizeRecord | null | undefined;
+  return uid !== undefined && record?.pod === uid ? record : undefined;
 }
 
 export function evaluatePodResize(input: ResizeInput): PodResizeState {

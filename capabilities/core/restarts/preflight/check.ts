@@ -4,7 +4,6 @@ import { resourceNames } from "../../../../api/kinds/names";
 import type { StatefulSet } from "../../../../lib/kube/objects";
 import type { ObservedInstance } from "../../cluster/instance";
 import type { ResourceQuota } from "../../cluster/volumes/resourceQuota";
-import { listOptionsNeedingRestart } from "../../cluster/options/startupOptions";
 import type { ReconcileContext } from "../../reconciler/context";
 import { planRollingRestart } from "../restarts";
 import { dryRunPod, findExceededQuota } from "./admission";
@@ -20,6 +19,7 @@ import { checkScheduling } from "./scheduling";
 import { changesPlacement, changesStartup, runTrial } from "./trial";
 import { buildTrialPod, type OptionChange } from "./trialPod";
 import { getInstancePodRef, getStatefulSetRef } from "../../cluster/objects";
+import { listOptionsNeedingRestart } from "../../../../api/plan/effectiveOptions";
 
 interface CheckRequest extends Replacement {
   /** The claims that get new volumes, so that their current location does not restrict the pod. */

@@ -8,7 +8,7 @@ import { ANNOTATION, LABEL } from "../../../../api/kinds/labels";
 import { toCanonicalJson } from "../../../../api/kinds/sortedJson";
 import type { Pod } from "../../../../lib/kube/objects";
 import { VAULT_INJECTOR_PREFIX } from "../../cluster/pods/keyProvider";
-import { renderMyCnf, type MyCnfOptions } from "../../cluster/options/myCnf";
+import { renderMyCnf } from "../../cluster/options/myCnf";
 import { findPodProblem, SCHEDULER_TIMEOUT_MS } from "../../cluster/pods/podProblem";
 import { buildAnnotationVolumeItem } from "../../cluster/pods/volumes";
 import {
@@ -17,6 +17,7 @@ import {
   type PodWithSpec,
   type Replacement,
 } from "../../reconciler/preflight/replacement";
+import type { MyCnfOptions } from "../../../../api/plan/effectiveOptions";
 
 export const TRIAL_COMPONENT = "preflight";
 
