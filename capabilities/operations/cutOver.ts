@@ -291,11 +291,11 @@ async function forceCutover({
     return refused(`${cluster.metadata.name} can be promoted. Possible data loss: ${loss} ${remedy}`);
   }
   if (getRecordedRisk(situation) === undefined) return waitFor("the possible data loss to be recorded", loss);
-  const taken = await sendToPrimary({ do: WRITER_ACTION.forcePromotion, epoch: status.epoch + 1 });
+  const promotion = await sendToPrimary({ do: WRITER_ACTION.forcePromotion, epoch: status.epoch + 1 });
   return waitFor(
-    taken.missing === 0
+    promotion.missing === 0
       ? "the primary to open for writes"
-      : `the primary to apply ${formatCount(taken.missing, "received transaction")}`,
+      : `the primary to apply ${formatCount(promotion.missing, "received transaction")}`,
     loss,
   );
 }

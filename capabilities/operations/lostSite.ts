@@ -37,8 +37,10 @@ export async function probeRemoteSourceCluster(
   const { name, intent } = context.observed.sourceCluster ?? {};
   if (!parseRemoteSourceName(name)) return { memberStatuses: [] };
   const own = intent?.isFar === true && leader ? createOwnPrimaryClient(context, leader.name) : undefined;
-  const far = await own?.order({ do: WRITER_ACTION.awaitRemote, gtids: "", forMs: 0 }).catch(() => undefined);
-  return { memberStatuses: [], remoteResponse: far ?? {} };
+  const response = await own
+    ?.order({ do: WRITER_ACTION.awaitRemote, gtids: "", forMs: 0 })
+    .catch(() => undefined);
+  return { memberStatuses: [], remoteResponse: response ?? {} };
 }
 
 /**
@@ -61,8 +63,8 @@ export async function probeLocalSourceCluster(
         )
       : [];
   };
-  const answers = await Promise.all(listDeclaredMembers(cluster).map(({ name }) => fetchStatus(name)));
-  return { cluster, memberStatuses: answers.flat() };
+  const statuses = await Promise.all(listDeclaredMembers(cluster).map(({ name }) => fetchStatus(name)));
+  return { cluster, memberStatuses: statuses.flat() };
 }
 
 /**
@@ -86,8 +88,8 @@ export function findForcedPromotionRejection(
     : `${sourceName} is reachable, and its primary ${primary.name} accepts writes. Use a planned promotion, which loses no data, or stop ${sourceName} first.`;
 }
 
-const findRemoteRejection = (far: SourceClusterState["remoteResponse"]): string | undefined =>
-  far?.status?.phase === SITE_PHASE.writer
+const findRemoteRejection = (response: SourceClusterState["remoteResponse"]): string | undefined =>
+  response?.status?.phase === SITE_PHASE.writer
     ? "The source cluster is reachable and accepts writes. Use a planned promotion, which loses no data, or stop the source first."
     : undefined;
 

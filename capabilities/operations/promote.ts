@@ -154,8 +154,8 @@ export const promoteProcedure: OperationProcedure = {
 
 /** No switchover starts once both specs are restored. */
 function planRevert(situation: OperationSituation): Pick<OperationDecision<MoveReplicaOf>, "effect"> {
-  const isBegun = findRecordedStep(situation, SWAP_ROLES_STEP)?.phase !== "Pending";
-  return isBegun ? { effect: { action: "move", newReplica: "this" } } : {};
+  const hasStarted = findRecordedStep(situation, SWAP_ROLES_STEP)?.phase !== "Pending";
+  return hasStarted ? { effect: { action: "move", newReplica: "this" } } : {};
 }
 
 /** Patches the future replica first. Nothing happens until the other cluster's replicaOf is removed. */

@@ -53,8 +53,8 @@ export const quorumRecoveryProcedure: OperationProcedure<object, Recover> = {
     return { steps: buildSteps(["Pending", "Pending", "Pending"]), before: { [CLUSTER_ID_KEY]: clusterId } };
   },
   decideNext,
-  canEndImmediately: ({ steps: recorded = [] }) =>
-    recorded.every(({ name, phase }) => name === ASSESS_LOSS_STEP || phase === "Pending"),
+  canEndImmediately: ({ steps = [] }) =>
+    steps.every(({ name, phase }) => name === ASSESS_LOSS_STEP || phase === "Pending"),
   cancel(situation) {
     const decision = decideNext(situation);
     if (decision.finalOutcome || hasRecovered(situation)) return decision;
@@ -198,8 +198,8 @@ async function executeRecovery(
 ): Promise<string | undefined> {
   const endpoint = findAgentEndpoint(context, getSurvivorName(situation));
   if (!endpoint) return "its pod has no IP address";
-  const answer = await context.agents
+  const response = await context.agents
     .recover(...endpoint, token)
     .catch((error: unknown) => ({ refusal: getErrorMessage(error) }));
-  return "refusal" in answer ? answer.refusal : undefined;
+  return "refusal" in response ? response.refusal : undefined;
 }

@@ -45,10 +45,10 @@ const isFromBackup = ({ operation }: OperationSituation): boolean =>
 const nameCopyStep = (situation: OperationSituation, name: string): string =>
   `${isFromBackup(situation) ? "restore" : "clone"} ${name}`;
 /** Keys in `status.before`. */
-export const MEMBER_KEY = (name: string): string => `${name}.member`;
-const VOLUME_KEY = (name: string): string => `${name}.volume`;
-const POD_KEY = (name: string): string => `${name}.pod`;
-const BACKUP_KEY = (name: string): string => `${name}.backup`;
+export const getMemberKey = (name: string): string => `${name}.member`;
+const getVolumeKey = (name: string): string => `${name}.volume`;
+const getPodKey = (name: string): string => `${name}.pod`;
+const getBackupKey = (name: string): string => `${name}.backup`;
 
 type RebuildStage =
   | { readonly kind: "waiting" }
@@ -85,7 +85,7 @@ export const rebuildProcedure = {
     const open = steps.filter(
       ({ name, phase }) => !name.startsWith(WIPE_STEP_PREFIX) && phase !== "Succeeded",
     );
-    return open.every(({ name }) => before[VOLUME_KEY(name.slice(name.indexOf(" ") + 1))] === undefined);
+    return open.every(({ name }) => before[getVolumeKey(name.slice(name.indexOf(" ") + 1))] === undefined);
   },
   cancel(situation): OperationDecision<WipeVolumeEffect> {
     const stages = listTargets(situation).map((name) => determineStage(situation, name));
@@ -155,7 +155,7 @@ function describeResult(situation: RebuildSituation, names: readonly string[]): 
   if (!isFromBackup(situation) || filled.length === 0)
     return `Rebuilt ${names.join(", ")} by cloning another instance.`;
   const each = filled.map(
-    (name) => `${name} from backup ${getPreOperationValue(situation, BACKUP_KEY(name)) ?? "data"}`,
+    (name) => `${name} from backup ${getPreOperationValue(situation, getBackupKey(name)) ?? "data"}`,
   );
   const others = names.filter((name) => !filled.includes(name));
   const copied = others.length === 0 ? "" : `, and ${others.join(", ")} by cloning another instance`;
@@ -172,17 +172,17 @@ function continueWipe(
   steps: readonly OperationStepState[],
 ): OperationDecision<WipeVolumeEffect> {
   const { name } = instance;
-  const pod = getPreOperationValue(situation, POD_KEY(name));
+  const pod = getPreOperationValue(situation, getPodKey(name));
   if (instance.pod?.uid === pod && instance.pod?.terminating === false) {
     const refused = findRejection(situation, instance)?.replace(/\.$/, "");
     const waitsFor =
       refused === undefined ? findBlocker(situation, instance) : `manual intervention: ${refused}`;
     if (waitsFor !== undefined) return { steps, waitsFor };
   }
-  const claim = getPreOperationValue(situation, VOLUME_KEY(name)) ?? "";
+  const claim = getPreOperationValue(situation, getVolumeKey(name)) ?? "";
   const waitsFor =
     describeTerminationWait(instance, pod) ?? `Kubernetes to create an empty volume for ${name}`;
-  const backupName = getPreOperationValue(situation, BACKUP_KEY(name));
+  const backupName = getPreOperationValue(situation, getBackupKey(name));
   const more = { ...(pod !== undefined && { pod }), ...(backupName !== undefined && { backupName }) };
   return { steps, waitsFor, effect: { action: "wipe", instance, claim, ...more } };
 }
@@ -202,7 +202,7 @@ function beginInstanceRebuild(
   if (claim === undefined) return { steps, waitsFor: `the PersistentVolumeClaim of ${name} to be created` };
   const { backup } = situation;
   if (backup && "refusal" in backup) return { steps, finalOutcome: buildRefusedOutcome(backup.refusal) };
-  const memberId = instance.member?.memberId ?? getPreOperationValue(situation, MEMBER_KEY(name)) ?? "";
+  const memberId = instance.member?.memberId ?? getPreOperationValue(situation, getMemberKey(name)) ?? "";
   return planWipe(instance, { steps, claim, memberId, ...(backup && { backupName: backup.name }) });
 }
 
@@ -224,10 +224,10 @@ function planWipe(
     ...(wait !== undefined && { waitsFor: wait }),
     steps: steps.map((step) => (step.name === nameWipeStep(name) ? { ...step, phase: "Running" } : step)),
     before: {
-      [MEMBER_KEY(name)]: memberId,
-      [VOLUME_KEY(name)]: claim,
-      ...(pod !== undefined && { [POD_KEY(name)]: pod }),
-      ...(backupName !== undefined && { [BACKUP_KEY(name)]: backupName }),
+      [getMemberKey(name)]: memberId,
+      [getVolumeKey(name)]: claim,
+      ...(pod !== undefined && { [getPodKey(name)]: pod }),
+      ...(backupName !== undefined && { [getBackupKey(name)]: backupName }),
     },
     effect: { action: "wipe", instance, claim, ...more },
   };
@@ -283,7 +283,7 @@ function isRollingRestartPending({ cluster, members }: OperationSituation): bool
 export function determineStage(situation: RebuildSituation, name: string): RebuildStage {
   if (findRecordedStep(situation, nameCopyStep(situation, name))?.phase === "Succeeded")
     return { kind: "done" };
-  const claim = getPreOperationValue(situation, VOLUME_KEY(name));
+  const claim = getPreOperationValue(situation, getVolumeKey(name));
   if (claim === undefined) return { kind: "waiting" };
   const present = situation.claims.get(name);
   // If the claim is recorded but not deleted, the controller exited before deleting it, or the status was
@@ -298,7 +298,7 @@ export function determineStage(situation: RebuildSituation, name: string): Rebui
 /** Returns what is still needed for the new member to replace the old one, or undefined once it has. */
 function describeReplacementWait(situation: RebuildSituation, name: string): string | undefined {
   const { leader, hasVoterId } = situation.members;
-  const old = getPreOperationValue(situation, MEMBER_KEY(name)) ?? "";
+  const old = getPreOperationValue(situation, getMemberKey(name)) ?? "";
   const instance = situation.instances.find((one) => one.name === name);
   if (!instance?.member || instance.member.memberId === old) return `${name} to start`;
   if (!leader) return "a primary";

@@ -57,8 +57,8 @@ export async function reconcileOperations(
   const { metadata } = context.cluster;
   for (const operation of waiting) {
     if (operation === first) continue;
-    const why = findAwaitedWindow(operation) ?? `MySQLOperation ${first?.metadata.name} to finish`;
-    await queueOperation(store, await setRecordOwner(store, operation, metadata), why);
+    const waitsFor = findAwaitedWindow(operation) ?? `MySQLOperation ${first?.metadata.name} to finish`;
+    await queueOperation(store, await setRecordOwner(store, operation, metadata), waitsFor);
   }
   if (!first) return {};
   const active = await setRecordOwner(store, first, metadata);
@@ -98,12 +98,12 @@ const selectDisruptions = ({
 async function queueOperation(
   store: OperationStore,
   operation: DefaultedOperation,
-  why: string,
+  waitsFor: string,
 ): Promise<void> {
   if (operation.spec.cancel === true) return finishOperation(store, operation, CANCELLED_BEFORE_START);
   if (hasOperationTimedOut(operation, store.now))
-    return finishOperation(store, operation, buildTimeoutOutcome(operation, why));
-  return markOperationQueued(store, operation, why);
+    return finishOperation(store, operation, buildTimeoutOutcome(operation, waitsFor));
+  return markOperationQueued(store, operation, waitsFor);
 }
 
 interface OperationRun {
@@ -154,11 +154,11 @@ async function ensureStarted(
   const { operation, now } = situation;
   if (operation.status?.phase === "Running") return operation;
   const { cancel } = operation.spec;
-  const end = (reason: OperationOutcome): Promise<undefined> =>
+  const finish = (reason: OperationOutcome): Promise<undefined> =>
     finishOperation(store, operation, reason).then(() => undefined);
-  if (cancel === true) return end(CANCELLED_BEFORE_START);
+  if (cancel === true) return finish(CANCELLED_BEFORE_START);
   const refused = formatAdmissionDenial(dependencies.validate(operation, cluster));
-  if (refused !== undefined) return end(buildRefusedOutcome(refused));
+  if (refused !== undefined) return finish(buildRefusedOutcome(refused));
   const { inPlaceRestore } = observed;
   // Pods must not be disrupted while an in-place restore swaps the data.
   const startDecision = inPlaceRestore?.isSwapping
@@ -167,7 +167,7 @@ async function ensureStarted(
   if (!("waitsFor" in startDecision))
     return writeRecordStatus(store, operation, buildStartedOperationStatus(operation, startDecision, now));
   if (hasOperationTimedOut(operation, now))
-    return end(buildTimeoutOutcome(operation, startDecision.waitsFor));
+    return finish(buildTimeoutOutcome(operation, startDecision.waitsFor));
   await markOperationQueued(store, operation, startDecision.waitsFor);
   return undefined;
 }
@@ -225,7 +225,7 @@ function buildSituation(context: ReconcileContext, operation: DefaultedOperation
   const { cluster, members, observed, now } = context;
   const { instances = [] } = observed;
   const blockingActivity = describeScalingWait(context);
-  const unobservedEffect = describePendingDisruption(context);
+  const pendingDisruption = describePendingDisruption(context);
   return {
     operation,
     cluster,
@@ -233,6 +233,6 @@ function buildSituation(context: ReconcileContext, operation: DefaultedOperation
     members,
     now,
     ...(blockingActivity !== undefined && { blockingActivity }),
-    ...(unobservedEffect !== undefined && { pendingDisruption: unobservedEffect }),
+    ...(pendingDisruption !== undefined && { pendingDisruption }),
   };
 }

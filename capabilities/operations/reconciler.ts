@@ -68,7 +68,7 @@ export function sweepOperations(
 ): Promise<readonly string[]> {
   const sweep = {
     kube,
-    open: openRecords,
+    openRecords,
     log,
     async expire(store: Pick<OperationStore, "kube" | "log" | "now">, operation: DefaultedOperation) {
       await store.kube.delete(toObjectRef(operation), operation.metadata.uid);

@@ -84,7 +84,7 @@ export const reconfigureProcedure: OperationProcedure<Facts, WriteConfig> = {
     if (decision.finalOutcome || decision.effect?.finalOutcome) return decision;
     return rollBack(situation, decision.steps, buildCancelledOutcome("Cancelled."));
   },
-  onTimeout: (situation, end) => rollBack(situation, situation.operation.status?.steps ?? [], end),
+  onTimeout: (situation, outcome) => rollBack(situation, situation.operation.status?.steps ?? [], outcome),
   applyEffect: writeConfig,
 };
 
@@ -108,10 +108,10 @@ function failAsOverwritten(situation: ReconfigureSituation, option: string): Ope
   const change =
     current === undefined ? `removed spec.config.${option}` : `set spec.config.${option} to ${current}`;
   const remedy = gitOpsManager === undefined ? "" : ` Make the change through ${gitOpsManager} instead.`;
-  const end = buildFailedOutcome(
+  const outcome = buildFailedOutcome(
     `${gitOpsManager ?? "Another client"} ${change} during the operation.${remedy}`,
   );
-  return rollBack(situation, buildSteps("Succeeded", "Failed", "Skipped"), end);
+  return rollBack(situation, buildSteps("Succeeded", "Failed", "Skipped"), outcome);
 }
 
 function waitOrRollBack(

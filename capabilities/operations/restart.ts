@@ -94,8 +94,8 @@ function buildOutcome(
   { operation }: OperationSituation,
   states: readonly OperationStepState[],
 ): OperationOutcome {
-  const namesIn = (wanted: StepPhase): string[] =>
-    states.flatMap(({ name, phase }) => (phase === wanted ? [name] : []));
+  const namesIn = (expected: StepPhase): string[] =>
+    states.flatMap(({ name, phase }) => (phase === expected ? [name] : []));
   const [restarted, skipped] = [namesIn("Succeeded"), namesIn("Skipped")];
   const rest = skipped.length === 0 ? "" : ` No longer in the cluster: ${skipped.join(", ")}.`;
   const result = `Restarted ${restarted.join(", ") || "no instance"}.${rest}`;

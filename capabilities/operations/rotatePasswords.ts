@@ -107,13 +107,13 @@ async function listUsersToRotate(
   { kube, namespace, name, cluster }: ReconcileContext,
   { spec }: DefaultedOperation,
 ): Promise<readonly RotatedUser[]> {
-  const isAdmitted = createAllowedNamespaceCheck(`${namespace}/${name}`, cluster);
+  const isNamespaceAllowed = createAllowedNamespaceCheck(`${namespace}/${name}`, cluster);
   const all = await kube.list<RotatedUser>({ apiVersion: API_VERSION, kind: MYSQLUSER_KIND });
   return all.filter(
     (user) =>
       user.spec.cluster === name &&
       getClusterNamespace(user) === namespace &&
-      isAdmitted(user.metadata.namespace) &&
+      isNamespaceAllowed(user.metadata.namespace) &&
       user.metadata.deletionTimestamp === undefined &&
       user.spec.password === undefined &&
       user.spec.ensure !== "absent" &&

@@ -107,7 +107,7 @@ export async function finishOperation(
   const reason = outcome.phase === "Succeeded" ? "Succeeded" : "Failed";
   await emitRecordEvent(store, operation, reason, outcome.result);
   const { namespace, name } = operation.metadata;
-  store.open.forget(store.cluster, { namespace, name });
+  store.openRecords.forget(store.cluster, { namespace, name });
 }
 
 /** If the cluster is updated concurrently, this patch fails and the reconciliation is retried. */

@@ -117,9 +117,9 @@ function planTransfer(situation: OperationSituation, primary: MemberStatus): Ope
   };
 }
 
-function buildSteps(handOver: StepPhase, open: StepPhase, message?: string): readonly OperationStepState[] {
+function buildSteps(transfer: StepPhase, open: StepPhase, message?: string): readonly OperationStepState[] {
   return [
-    { name: TRANSFER_STEP, phase: handOver, ...(message !== undefined && { message }) },
+    { name: TRANSFER_STEP, phase: transfer, ...(message !== undefined && { message }) },
     { name: OPEN_STEP, phase: open },
   ];
 }
@@ -140,11 +140,11 @@ function evaluateNewPrimary(
     };
   }
   const winner = primary.name === from ? `${from} was re-elected` : `${primary.name} was elected`;
-  const wanted = to === undefined ? "" : ` instead of ${to}`;
+  const instead = to === undefined ? "" : ` instead of ${to}`;
   const before = `The switchover that started in term ${getPreOperationValue(situation, "term") ?? 0} failed`;
   return {
     steps: buildSteps("Succeeded", "Failed", getInterruptedWork(situation)),
-    finalOutcome: buildFailedOutcome(`${before}: ${winner} ${formatTermPhrase(primary)}${wanted}.`),
+    finalOutcome: buildFailedOutcome(`${before}: ${winner} ${formatTermPhrase(primary)}${instead}.`),
   };
 }
 
@@ -173,11 +173,11 @@ async function requestTransfer(
   const agent = findAgentEndpoint(context, from.name);
   if (!agent) return { accepted: false, hasResponded: false, reason: `${from.name} has no IP address` };
   const reason = `MySQLOperation ${operation.metadata.name}`;
-  const wanted = { reason, spare: true, ...(to !== undefined && { to }) };
+  const request = { reason, spare: true, ...(to !== undefined && { to }) };
   try {
-    const answer = await context.agents.transfer(...agent, wanted);
-    if (answer.accepted) return { accepted: true, interruptedWork: answer.loses };
-    return { accepted: false, hasResponded: true, reason: answer.reason, isPostponed: answer.waits };
+    const response = await context.agents.transfer(...agent, request);
+    if (response.accepted) return { accepted: true, interruptedWork: response.loses };
+    return { accepted: false, hasResponded: true, reason: response.reason, isPostponed: response.waits };
   } catch (error) {
     return { accepted: false, hasResponded: false, reason: getErrorMessage(error) };
   }
@@ -185,28 +185,28 @@ async function requestTransfer(
 
 function handleTransferResult(
   situation: OperationSituation,
-  answer: TransferResult,
+  response: TransferResult,
 ): OperationDecision<Transfer> {
-  if (answer.accepted) {
+  if (response.accepted) {
     const message =
-      answer.interruptedWork === undefined ? undefined : `Interrupted: ${answer.interruptedWork}`;
+      response.interruptedWork === undefined ? undefined : `Interrupted: ${response.interruptedWork}`;
     return { steps: buildSteps("Succeeded", "Running", message), waitsFor: "a new primary" };
   }
-  if (answer.isPostponed)
+  if (response.isPostponed)
     return {
       steps: buildSteps("Pending", "Pending"),
-      waitsFor: `a safe point to switch over: ${answer.reason}`,
+      waitsFor: `a safe point to switch over: ${response.reason}`,
     };
   // If an earlier request got no response, a rejection may only mean that the transfer is already in
   // progress.
   const hadNoResponse = findRecordedStep(situation, TRANSFER_STEP)?.message !== undefined;
-  if (answer.hasResponded && (!hadNoResponse || measureMsSinceRequest(situation) > TRANSFER_TIMEOUT_MS))
+  if (response.hasResponded && (!hadNoResponse || measureMsSinceRequest(situation) > TRANSFER_TIMEOUT_MS))
     return {
-      steps: buildSteps("Failed", "Skipped", answer.reason),
-      finalOutcome: buildRefusedOutcome(`${answer.reason}.`),
+      steps: buildSteps("Failed", "Skipped", response.reason),
+      finalOutcome: buildRefusedOutcome(`${response.reason}.`),
     };
   return {
-    steps: buildSteps("Running", "Pending", answer.reason),
-    waitsFor: `the primary to confirm the switchover: ${answer.reason}`,
+    steps: buildSteps("Running", "Pending", response.reason),
+    waitsFor: `the primary to confirm the switchover: ${response.reason}`,
   };
 }

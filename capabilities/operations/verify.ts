@@ -71,15 +71,15 @@ async function pollComparison(
   if (!leader || !agent)
     return { steps: buildStep("Running"), waitsFor: "the primary to have an IP address" };
   try {
-    const answer = await context.agents.verify(...agent, buildVerifyRequest(situation));
-    if ("refusal" in answer)
+    const response = await context.agents.verify(...agent, buildVerifyRequest(situation));
+    if ("refusal" in response)
       return {
         steps: buildStep("Running"),
-        waitsFor: `the primary to run the comparison: ${answer.refusal}`,
+        waitsFor: `the primary to run the comparison: ${response.refusal}`,
       };
     // A new primary starts again from the beginning, so each one has its own counter.
-    const workDone = { [`${leader.name}.compared`]: answer.tablesDone + answer.rows };
-    return { ...evaluateVerifyReport(answer, situation.operation.spec.verify?.databases), workDone };
+    const workDone = { [`${leader.name}.compared`]: response.tablesDone + response.rows };
+    return { ...evaluateVerifyReport(response, situation.operation.spec.verify?.databases), workDone };
   } catch (error) {
     if (!(error instanceof AgentTooOldError))
       return { steps: buildStep("Running"), waitsFor: `the primary to respond: ${getErrorMessage(error)}` };

@@ -137,12 +137,12 @@ export class BackupHistoryCache {
    */
   summarise(
     cluster: string,
-    isAdmitted: NamespacePredicate,
+    isNamespaceAllowed: NamespacePredicate,
     stores: readonly string[] = [],
   ): BackupHistorySummary {
     const present = this.histories.get(cluster);
     const all = [...(this.finishedBackups.get(cluster)?.values() ?? [])].filter(({ key }) =>
-      isAdmitted(key.split("/")[0] ?? ""),
+      isNamespaceAllowed(key.split("/")[0] ?? ""),
     );
     const isOwn = ({ origin }: CachedBackup): boolean =>
       present === undefined || origin === undefined || isInCurrentHistory(origin, present);
@@ -162,7 +162,7 @@ export class BackupHistoryCache {
       ? undefined
       : newest(all.filter((one) => one.failure === undefined && !isOwn(one)));
     const expected = (this.expectations.get(cluster) ?? [])
-      .filter(({ namespace }) => isAdmitted(namespace))
+      .filter(({ namespace }) => isNamespaceAllowed(namespace))
       .map(({ sinceMs }) => sinceMs);
     return {
       ...(lastSuccessful && { lastSuccessful }),

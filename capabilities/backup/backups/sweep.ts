@@ -55,7 +55,7 @@ export class BackupSweeper {
     const keys = await resyncRecords<Backup>(
       {
         kube,
-        open: openRecords,
+        openRecords,
         log,
         onListed: (found) => {
           all = found;

@@ -218,28 +218,28 @@ async function executeSwapStep(
 async function requestSwap({ context, store }: RestoreContext, restore: MySQLRestore): Promise<void> {
   const { instance = "", swap: { clusterId = "" } = {} } = restore.status ?? {};
   const follows = restore.spec.followed === true && selectDataToSwapIn(restore) === INACTIVE_DATA.restored;
-  const answer = await sendToAgent(context, restore, {
+  const response = await sendToAgent(context, restore, {
     step: "swap",
     take: selectDataToSwapIn(restore),
     clusterId,
     ...(follows && { follows }),
   });
   // The request may or may not have arrived, so it is repeated until the agent responds.
-  if ("unreachable" in answer)
-    return recordRestoreWait(store, restore, `${instance} to swap its data: ${answer.unreachable}`);
-  if (!("refusal" in answer)) return warnIfAccountsWereRestored(store, restore, answer);
+  if ("unreachable" in response)
+    return recordRestoreWait(store, restore, `${instance} to swap its data: ${response.unreachable}`);
+  if (!("refusal" in response)) return warnIfAccountsWereRestored(store, restore, response);
   // A member that has already swapped its data has a new cluster ID, so the cluster cannot simply reopen.
   if (restore.status?.swap?.failure !== undefined)
-    return recordRestoreWait(store, restore, `${instance} to swap its data back: ${answer.refusal}`);
-  await writeRecordStatus(store, restore, buildSwapCancelledStatus(restore, answer.refusal, context.now));
+    return recordRestoreWait(store, restore, `${instance} to swap its data back: ${response.refusal}`);
+  await writeRecordStatus(store, restore, buildSwapCancelledStatus(restore, response.refusal, context.now));
 }
 
 async function warnIfAccountsWereRestored(
   store: RestoreRecordStore,
   restore: MySQLRestore,
-  answer: InPlaceRestoreResponse,
+  response: InPlaceRestoreResponse,
 ): Promise<void> {
-  if (agentKeepsAccountsOnRestore(answer) || selectDataToSwapIn(restore) === INACTIVE_DATA.previous) return;
+  if (agentKeepsAccountsOnRestore(response) || selectDataToSwapIn(restore) === INACTIVE_DATA.previous) return;
   const { instance = "" } = restore.status ?? {};
   const message =
     `${instance} runs an agent from an earlier release, so accounts and passwords were also restored from the backup. ` +
@@ -282,10 +282,10 @@ async function requestSwitchover(
   const waitsFor = `the switchover from ${from} to ${to}`;
   if (!agent) return recordRestoreWait(store, restore, waitsFor);
   const reason = `MySQLRestore ${restore.metadata.name}`;
-  const answer = await context.agents
+  const response = await context.agents
     .transfer(...agent, { to, reason, spare: true })
     .catch((error: unknown) => ({ accepted: false as const, reason: getErrorMessage(error) }));
-  await recordRestoreWait(store, restore, answer.accepted ? waitsFor : `${waitsFor}: ${answer.reason}`);
+  await recordRestoreWait(store, restore, response.accepted ? waitsFor : `${waitsFor}: ${response.reason}`);
 }
 
 /** Returns why the data could not be deleted, or undefined on success. */
@@ -294,9 +294,9 @@ async function discardData(
   restore: MySQLRestore,
   what: InactiveData,
 ): Promise<string | undefined> {
-  const answer = await sendToAgent(context, restore, { step: "discard", what });
-  if ("unreachable" in answer) return answer.unreachable;
-  return "refusal" in answer ? answer.refusal : undefined;
+  const response = await sendToAgent(context, restore, { step: "discard", what });
+  if ("unreachable" in response) return response.unreachable;
+  return "refusal" in response ? response.refusal : undefined;
 }
 
 type AgentResponse = InPlaceRestoreResponse | { readonly refusal: string } | { readonly unreachable: string };

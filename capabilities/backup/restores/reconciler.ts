@@ -110,7 +110,7 @@ export function sweepRestores(
 ): Promise<readonly string[]> {
   const sweep = {
     kube,
-    open: openRecords,
+    openRecords,
     log,
     expire: () => Promise.resolve(),
     onNamespaceDenied: (store: RestoreRecordStore, restore: MySQLRestore, problem: ValidationProblem) =>

@@ -51,7 +51,7 @@ export async function finishRestore(
   await writeRecordStatus(store, restore, buildFinishedRestoreStatus(restore, outcome, store.now));
   await emitRecordEvent(store, restore, outcome.phase, outcome.message);
   const { namespace, name } = restore.metadata;
-  store.open.forget(store.cluster, { namespace, name });
+  store.openRecords.forget(store.cluster, { namespace, name });
 }
 
 /**
@@ -66,7 +66,7 @@ export async function releaseDeletedRestore(store: RestoreRecordStore, restore: 
   }
   await removeRecordFinalizer(store.kube, restore);
   const { namespace, name } = restore.metadata;
-  store.open.forget(store.cluster, { namespace, name });
+  store.openRecords.forget(store.cluster, { namespace, name });
 }
 
 function describeRetainedData(restore: MySQLRestore): string {

@@ -15,7 +15,7 @@ export interface DefaultedCluster extends MySQLCluster {
   readonly spec: DefaultedMySQLClusterSpec & Pick<MysqlOptionSources, "fileOptions">;
   /** Notes on the option files of `spec.configFrom`. Absent if there are no such files. */
   readonly optionFileReport?: OptionFileReport;
-  /** The spec as the user wrote it, while `spec` holds back its major upgrade (run/heldUpgrade.ts). */
+  /** The spec as the user wrote it, while `spec` holds back its major upgrade (loop/heldUpgrade.ts). */
   readonly pendingUpgradeSpec?: DefaultedCluster["spec"];
 }
 

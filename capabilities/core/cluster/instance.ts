@@ -26,7 +26,7 @@ export interface ObservedInstance {
   readonly group: PodTemplateGroup;
   /** The StatefulSet's replica count when the reconcile started. Absent if there is no StatefulSet. */
   readonly replicas?: number;
-  /** The StatefulSet of a wanted instance, before this reconcile applied it. */
+  /** The StatefulSet of an instance in the spec, before this reconcile applied it. */
   readonly storedStatefulSet?: StatefulSet;
   /** The MySQLBackup from which the volume is being populated. The member has no pod until that finishes. */
   readonly populatingFrom?: string;

@@ -30,11 +30,11 @@ export function getIntentEpoch({ metadata }: Pick<MySQLCluster, "metadata">): nu
 
 export function hasOutdatedIntent(
   { epoch, generation }: Pick<MemberStatus, "epoch" | "generation">,
-  wanted: Pick<ClusterIntent, "epoch" | "generation">,
+  desired: Pick<ClusterIntent, "epoch" | "generation">,
 ): boolean {
   // An agent without an intent reports generation 0 and no epoch.
-  if (epoch === undefined || epoch === wanted.epoch) return generation < wanted.generation;
-  return epoch < wanted.epoch;
+  if (epoch === undefined || epoch === desired.epoch) return generation < desired.generation;
+  return epoch < desired.epoch;
 }
 
 /**
@@ -205,11 +205,11 @@ export function buildMemberOnlineConfig(
 ): ClusterIntent["onlineConfig"] {
   const { name, kind, group, pod, pendingResize } = instance;
   if (kind === "witness") return {};
-  const present = pod?.memoryBytes ?? getMysqlMemoryBytes(resolveClusterForGroup(cluster, group));
-  const online = computeOnlineOptions(cluster.spec, getUsableMemoryBytes(pendingResize, present));
+  const memoryBytes = pod?.memoryBytes ?? getMysqlMemoryBytes(resolveClusterForGroup(cluster, group));
+  const online = computeOnlineOptions(cluster.spec, getUsableMemoryBytes(pendingResize, memoryBytes));
   // The option is always sent, because an omitted option keeps its previous value.
-  const isKeeping = cluster.status?.backup?.keepingLogs?.includes(name) === true;
-  const purges = { [AUTO_PURGE]: isKeeping ? "OFF" : (online[AUTO_PURGE] ?? "ON") };
+  const isRetainingLogs = cluster.status?.backup?.keepingLogs?.includes(name) === true;
+  const purges = { [AUTO_PURGE]: isRetainingLogs ? "OFF" : (online[AUTO_PURGE] ?? "ON") };
   return { ...online, ...purges, ...getPreUpgradeOptions(cluster, instance) };
 }
 

@@ -17,7 +17,7 @@ export interface ControllerSettings {
    */
   readonly mysqlRepository?: string;
   readonly clusterDomain: string;
-  /** No MySQL image repository is configured, so existing clusters keep theirs (run/pinnedRepository.ts). */
+  /** No MySQL image repository is configured, so existing clusters keep theirs (loop/pinnedRepository.ts). */
   readonly pinsMysqlRepository?: boolean;
   /** The platform is known not to be OpenShift, which assigns SELinux levels itself and rejects any other. */
   readonly setsSelinuxLevel?: boolean;

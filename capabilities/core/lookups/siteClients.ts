@@ -62,17 +62,17 @@ export function createOwnPrimaryClient(
 
 /**
  * Reads the primary in another Kubernetes cluster through this cluster's primary. It accepts no commands.
- * With `whileAsking`, a replica cluster that no longer requests promotion counts as a failure.
+ * With `needsPromotionRequest`, a replica cluster that no longer requests promotion counts as a failure.
  */
 export const createRemotePrimaryClient = (
-  own: SitePrimaryClient,
-  { whileAsking = false } = {},
+  localPrimary: SitePrimaryClient,
+  { needsPromotionRequest = false } = {},
 ): SitePrimaryClient => ({
   async order(request) {
     if (request.do !== WRITER_ACTION.awaitGtids)
       throw new Error("cannot send commands to a MySQLCluster in another Kubernetes cluster");
-    const response = await own.order({ ...request, do: WRITER_ACTION.awaitRemote });
-    if (whileAsking && response.status.phase === SITE_PHASE.replica && response.asks !== true)
+    const response = await localPrimary.order({ ...request, do: WRITER_ACTION.awaitRemote });
+    if (needsPromotionRequest && response.status.phase === SITE_PHASE.replica && response.asks !== true)
       throw new Error("the remote cluster no longer requests promotion");
     return response;
   },

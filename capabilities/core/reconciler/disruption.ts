@@ -78,10 +78,10 @@ export function withDisruptionGuard(
   { kube, agents }: { readonly kube: KubeClient; readonly agents: AgentClient },
   guard: DisruptionGuard,
 ): { readonly kube: KubeClient; readonly agents: AgentClient } {
-  return { kube: guardedKube(kube, guard), agents: guardedAgents(agents, guard) };
+  return { kube: guardKubeClient(kube, guard), agents: guardAgentClient(agents, guard) };
 }
 
-function guardedKube(kube: KubeClient, guard: DisruptionGuard): KubeClient {
+function guardKubeClient(kube: KubeClient, guard: DisruptionGuard): KubeClient {
   return overrideKubeMethods(kube, {
     patch: async <T extends KubeObject>(ref: KubeObjectRef, change: object) => {
       const disruption = classifyPatch(ref, change);
@@ -93,8 +93,8 @@ function guardedKube(kube: KubeClient, guard: DisruptionGuard): KubeClient {
     delete: async (ref, uid, options) => {
       const instance = INSTANCE_NAME_BY_KIND[ref.kind]?.(ref.name);
       const call = () => kube.delete(ref, uid, options);
-      const isFree = instance === undefined || !guard.isInstance(instance);
-      return isFree ? call() : guard.runDisruption(describeRemoval(instance), call);
+      const isHarmless = instance === undefined || !guard.isInstance(instance);
+      return isHarmless ? call() : guard.runDisruption(describeRemoval(instance), call);
     },
   });
 }
@@ -132,7 +132,7 @@ function classifyClusterPatch({ metadata, spec }: Patch): string | undefined {
   return config === undefined ? undefined : "the change of spec.config";
 }
 
-function guardedAgents(agents: AgentClient, guard: DisruptionGuard): AgentClient {
+function guardAgentClient(agents: AgentClient, guard: DisruptionGuard): AgentClient {
   return overrideMethods(agents, {
     transfer: (address, credentials, request) =>
       guard.runDisruption(`the switchover from ${parseInstanceName(address.host)}`, async () => {

@@ -16,14 +16,14 @@ import { createAllowedNamespaceCheck, type ClusterRecordStore } from "./store";
 
 /** Returns the open records whose namespace is not known to be allowed. */
 export function listDisallowedRecords<R extends ClusterRecordResource>(
-  open: OpenRecordIndex<R>,
+  openRecords: OpenRecordIndex<R>,
   records: readonly R[],
 ): R[] {
   return records.filter(
     (one) =>
-      !open.kind.isFinished(one) &&
+      !openRecords.kind.isFinished(one) &&
       one.metadata.deletionTimestamp === undefined &&
-      !open.isKnownToBeAllowed(one),
+      !openRecords.isKnownToBeAllowed(one),
   );
 }
 
@@ -31,15 +31,15 @@ export function listDisallowedRecords<R extends ClusterRecordResource>(
  * Rereads the record and its cluster. Returns undefined if the record is now allowed, finished or deleted.
  */
 export async function confirmNamespaceDenial<R extends ClusterRecordResource & KubeObject>(
-  store: Pick<ClusterRecordStore<R>, "kube" | "log" | "open" | "now">,
+  store: Pick<ClusterRecordStore<R>, "kube" | "log" | "openRecords" | "now">,
   seen: R,
 ): Promise<
   | { readonly store: ClusterRecordStore<R>; readonly record: R; readonly problem: ValidationProblem }
   | undefined
 > {
-  const { kube, open } = store;
+  const { kube, openRecords } = store;
   const record = await kube.get<R>(toObjectRef(seen));
-  if (!record || open.kind.isFinished(record)) return undefined;
+  if (!record || openRecords.kind.isFinished(record)) return undefined;
   const namespace = getClusterNamespace(record);
   const ref = { apiVersion: API_VERSION, kind: MYSQLCLUSTER_KIND, namespace, name: record.spec.cluster };
   const cluster = await kube.get<MySQLCluster>(ref).catch((error: unknown) => {

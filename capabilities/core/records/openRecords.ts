@@ -77,8 +77,10 @@ export class OpenRecordIndex<R extends ClusterRecordResource> {
   }
 
   /** Returns a limited number of records from allowed namespaces: running ones first, and then the oldest. */
-  listForCluster(cluster: string, isAdmitted: NamespacePredicate): readonly NamespacedRecordName[] {
-    const all = [...(this.byCluster.get(cluster) ?? [])].filter(([namespace]) => isAdmitted(namespace));
+  listForCluster(cluster: string, isNamespaceAllowed: NamespacePredicate): readonly NamespacedRecordName[] {
+    const all = [...(this.byCluster.get(cluster) ?? [])].filter(([namespace]) =>
+      isNamespaceAllowed(namespace),
+    );
     return all
       .flatMap(([, own]) => [...own.values()])
       .sort((a, b) => Number(b.running) - Number(a.running) || a.createdMs - b.createdMs)

@@ -25,7 +25,7 @@ export interface RecordSweepDependencies<R extends ClusterRecordResource> {
 export interface RecordResyncOptions<R extends ClusterRecordResource> {
   readonly kube: KubeClient;
   readonly log?: ControllerLogger;
-  readonly open: OpenRecordIndex<R>;
+  readonly openRecords: OpenRecordIndex<R>;
   /** Receives all records before any is processed. */
   onListed?(all: readonly R[]): void;
   /** Exempts an expired record, so that it does not use up the limit of each resync. */
@@ -41,8 +41,8 @@ export async function resyncRecords<R extends ClusterRecordResource & KubeObject
   options: RecordResyncOptions<R>,
   now: Date,
 ): Promise<readonly string[]> {
-  const { kube, log, open } = options;
-  const { kind, trim, isExpired } = open.kind;
+  const { kube, log, openRecords } = options;
+  const { kind, trim, isExpired } = openRecords.kind;
   const all = await kube.list<R>({
     apiVersion: API_VERSION,
     kind,
@@ -50,29 +50,29 @@ export async function resyncRecords<R extends ClusterRecordResource & KubeObject
   });
   options.onListed?.(all);
   const store = { kube, now, log };
-  const keys = open.replace(all);
+  const keys = openRecords.replace(all);
   const old = all.filter((record) => isExpired?.(record, now) && !options.isExemptFromExpiry?.(record));
   await processIndependently(store, takeRoundRobinByNamespace(old, MAX_EXPIRED_PER_RESYNC), (record) =>
     options.expire(store, record),
   );
   await processIndependently(
     store,
-    takeRoundRobinByNamespace(listDisallowedRecords(open, all), MAX_REJECTED_PER_RESYNC),
+    takeRoundRobinByNamespace(listDisallowedRecords(openRecords, all), MAX_REJECTED_PER_RESYNC),
     async (seen) => {
-      const found = await confirmNamespaceDenial({ ...store, open }, seen);
+      const found = await confirmNamespaceDenial({ ...store, openRecords }, seen);
       if (found) await options.onNamespaceDenied(found.store, found.record, found.problem);
     },
   );
   // These records finished under an earlier release, or their annotation could not be written.
   const outdated = all.filter(
-    (record) => open.kind.isFinished(record) && needsRecordAnnotation(open.kind, record),
+    (record) => openRecords.kind.isFinished(record) && needsRecordAnnotation(openRecords.kind, record),
   );
   await processIndependently(
     store,
     takeRoundRobinByNamespace(outdated, MAX_ANNOTATED_PER_RESYNC),
     async (seen) => {
       const record = await kube.get<R>(toObjectRef(seen));
-      if (record) await ensureRecordAnnotation(kube, open.kind, record);
+      if (record) await ensureRecordAnnotation(kube, openRecords.kind, record);
     },
   );
   return keys;

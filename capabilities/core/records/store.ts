@@ -30,7 +30,7 @@ import { recallRequest } from "./requestHistory";
 export interface ClusterRecordStore<R extends ClusterRecordResource> {
   readonly kube: KubeClient;
   readonly log?: ControllerLogger;
-  readonly open: OpenRecordIndex<R>;
+  readonly openRecords: OpenRecordIndex<R>;
   readonly now: Date;
   /** The cluster's "namespace/name". */
   readonly cluster: string;
@@ -52,7 +52,7 @@ export function createAllowedNamespaceCheck(
 /** Returns undefined if the cluster has no open records of this kind. Makes no API request. */
 export function getRecordStore<R extends ClusterRecordResource>(
   { kube, log }: Pick<ClusterRecordStore<R>, "kube" | "log">,
-  open: OpenRecordIndex<R>,
+  openRecords: OpenRecordIndex<R>,
   {
     key,
     cluster,
@@ -60,16 +60,16 @@ export function getRecordStore<R extends ClusterRecordResource>(
   }: { readonly key: string; readonly cluster?: NamespaceRestrictedObject; readonly now: Date },
 ): ClusterRecordStore<R> | undefined {
   const allowsNamespace = createAllowedNamespaceCheck(key, cluster);
-  if (open.listForCluster(key, allowsNamespace).length === 0) return undefined;
-  return { kube, open, now, cluster: key, allowsNamespace, log };
+  if (openRecords.listForCluster(key, allowsNamespace).length === 0) return undefined;
+  return { kube, openRecords, now, cluster: key, allowsNamespace, log };
 }
 
 export function getRecordStoreFromContext<R extends ClusterRecordResource>(
   context: ReconcileContext,
-  open: OpenRecordIndex<R>,
+  openRecords: OpenRecordIndex<R>,
 ): ClusterRecordStore<R> | undefined {
   const { cluster, now, namespace, name } = context;
-  const store = getRecordStore(context, open, { key: `${namespace}/${name}`, cluster, now });
+  const store = getRecordStore(context, openRecords, { key: `${namespace}/${name}`, cluster, now });
   return store && { ...store, targetCluster: cluster };
 }
 
@@ -81,20 +81,24 @@ export function getRecordStoreFromContext<R extends ClusterRecordResource>(
 export async function readOpenRecords<R extends ClusterRecordResource>(
   store: ClusterRecordStore<R>,
 ): Promise<readonly R[]> {
-  const { kube, open, cluster, allowsNamespace } = store;
+  const { kube, openRecords, cluster, allowsNamespace } = store;
   const read = async (name: NamespacedRecordName): Promise<R[]> => {
-    const stored = await kube.get<R & KubeObject>({ apiVersion: API_VERSION, kind: open.kind.kind, ...name });
-    if (stored && isRecordOpen(open.kind, stored) && getRecordClusterKey(stored) === cluster) {
+    const stored = await kube.get<R & KubeObject>({
+      apiVersion: API_VERSION,
+      kind: openRecords.kind.kind,
+      ...name,
+    });
+    if (stored && isRecordOpen(openRecords.kind, stored) && getRecordClusterKey(stored) === cluster) {
       if (stored.metadata.deletionTimestamp !== undefined) return [stored];
       const record = await recallRequest<R>(kube, stored);
-      const status = decideReturnedRecordStatus<R>(open.kind, record, store);
+      const status = decideReturnedRecordStatus<R>(openRecords.kind, record, store);
       if (!status) return [record];
       await writeRecordStatus<R>(store, record, status);
     }
-    open.forget(cluster, name);
+    openRecords.forget(cluster, name);
     return [];
   };
-  const all = await Promise.all(open.listForCluster(cluster, allowsNamespace).map(read));
+  const all = await Promise.all(openRecords.listForCluster(cluster, allowsNamespace).map(read));
   return all.flat().sort(compareByCreationTime);
 }
 
@@ -111,7 +115,7 @@ export function compareByCreationTime(a: ClusterRecordResource, b: ClusterRecord
  * start the same action.
  */
 export async function writeRecordStatus<R extends ClusterRecordResource>(
-  { kube, open }: Pick<ClusterRecordStore<R>, "kube" | "open">,
+  { kube, openRecords }: Pick<ClusterRecordStore<R>, "kube" | "openRecords">,
   record: R,
   status: NonNullable<R["status"]>,
 ): Promise<R> {
@@ -119,9 +123,9 @@ export async function writeRecordStatus<R extends ClusterRecordResource>(
   if (!patch) return { ...record, status };
   const stored = await kube.patchStatus(toObjectRef(record), patch, record.metadata.resourceVersion);
   const written = { ...withResourceVersion(record, stored), status };
-  open.update(written); // Keeps a running record within the per-reconcile limit.
+  openRecords.update(written); // Keeps a running record within the per-reconcile limit.
   // The status is stored, so the caller must continue. The next status write or the resync retries a failure.
-  return ensureRecordAnnotation<R>(kube, open.kind, written).catch(() => written);
+  return ensureRecordAnnotation<R>(kube, openRecords.kind, written).catch(() => written);
 }
 
 const withResourceVersion = <R extends ClusterRecordResource>(

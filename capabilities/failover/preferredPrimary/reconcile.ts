@@ -171,7 +171,7 @@ async function requestSwitchover(
   const agent = findAgentEndpoint(context, context.members.leader?.name);
   if (!agent) return "the primary to become reachable";
   const request = { to: target, reason, spare: true };
-  const answer = await context.agents.transfer(...agent, request).catch(getErrorMessage);
-  if (typeof answer === "string") return `the primary to respond (${answer})`;
-  return answer.accepted ? undefined : `the primary to accept the switchover (${answer.reason})`;
+  const response = await context.agents.transfer(...agent, request).catch(getErrorMessage);
+  if (typeof response === "string") return `the primary to respond (${response})`;
+  return response.accepted ? undefined : `the primary to accept the switchover (${response.reason})`;
 }

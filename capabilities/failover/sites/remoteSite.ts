@@ -66,7 +66,7 @@ async function reconcileAsWriter(
   if (far?.phase === SITE_PHASE.rejoining) return assistRejoin(context, localPrimary);
   if (far?.asks !== true) return undefined;
   const to = {
-    leader: createRemotePrimaryClient(localPrimary, { whileAsking: true }),
+    leader: createRemotePrimaryClient(localPrimary, { needsPromotionRequest: true }),
     clusterId: intent?.clusterId ?? "",
   };
   return describeIncompleteSiteSwitchover(await switchOverSites(localPrimary, to), by);

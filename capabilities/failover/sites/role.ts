@@ -102,8 +102,8 @@ async function readPeer(
   leader: string,
 ): Promise<SiteReplicationStatus | undefined> {
   const peer = await findPeerSiteLeader(context, leader);
-  const answer = await peer?.order(READ_SITE_STATE).catch(() => undefined);
-  return answer?.status;
+  const response = await peer?.order(READ_SITE_STATE).catch(() => undefined);
+  return response?.status;
 }
 
 const depose = (context: ReconcileContext, deposed: DemotionNotice): Promise<void> =>

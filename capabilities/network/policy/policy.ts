@@ -40,9 +40,9 @@ function openPorts(
 /** Applies the MySQL port's client restrictions to the proxies, so that they cannot be used to bypass it. */
 export function buildProxyNetworkPolicy(
   { cluster, name }: ClusterLocation,
-  wanted: PolicySpec,
+  policy: PolicySpec,
 ): TypedKubeObject<V1NetworkPolicy> {
-  const [clients, monitoring] = [toPolicyPeers(wanted.clients), toPolicyPeers(wanted.monitoring)];
+  const [clients, monitoring] = [toPolicyPeers(policy.clients), toPolicyPeers(policy.monitoring)];
   const { write, read, split, announced, metrics } = PROXY_PORTS;
   return {
     apiVersion: "networking.k8s.io/v1",
@@ -59,7 +59,7 @@ export function buildProxyNetworkPolicy(
 /** The binlog gateway also forwards to the MySQL port, so it admits the same clients. */
 export function buildBinlogGatewayNetworkPolicy(
   { cluster, name }: ClusterLocation,
-  wanted: PolicySpec,
+  policy: PolicySpec,
 ): TypedKubeObject<V1NetworkPolicy> {
   return {
     apiVersion: "networking.k8s.io/v1",
@@ -68,7 +68,7 @@ export function buildBinlogGatewayNetworkPolicy(
     spec: {
       podSelector: { matchLabels: buildBinlogGatewaySelector(name) },
       policyTypes: ["Ingress"],
-      ingress: openPorts([MYSQL_PORT], toPolicyPeers(wanted.clients)),
+      ingress: openPorts([MYSQL_PORT], toPolicyPeers(policy.clients)),
     },
   };
 }
@@ -88,10 +88,10 @@ function buildReplicaClusterPeers(values: readonly string[]): V1NetworkPolicyPee
 
 export function buildInstanceNetworkPolicy(
   { cluster, name }: ClusterLocation,
-  wanted: PolicySpec,
+  policy: PolicySpec,
   allowedNamespaces: readonly string[] = [],
 ): TypedKubeObject<V1NetworkPolicy> {
-  const [clients, monitoring] = [toPolicyPeers(wanted.clients), toPolicyPeers(wanted.monitoring)];
+  const [clients, monitoring] = [toPolicyPeers(policy.clients), toPolicyPeers(policy.monitoring)];
   const members: V1NetworkPolicyPeer = { podSelector: { matchLabels: { [LABEL.cluster]: name } } };
   // Backup Jobs and the other pods that Porpoise runs in this namespace.
   const helpers: V1NetworkPolicyPeer = { podSelector: { matchLabels: { [LABEL.managedBy]: MANAGER_NAME } } };

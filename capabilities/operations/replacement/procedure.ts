@@ -16,7 +16,7 @@ import {
   type OperationProcedure,
   type OperationSituation,
 } from "../decision";
-import { determineStage, MEMBER_KEY, rebuildProcedure } from "../rebuild";
+import { determineStage, getMemberKey, rebuildProcedure } from "../rebuild";
 import type { RebuildFacts, WipeVolumeEffect } from "../rebuildVolumes";
 import type { StepPhase, OperationStepState } from "../status";
 import { findMemberBlocker, findMissingCopies } from "./eligibility";
@@ -72,7 +72,7 @@ export const rebuildOrReplaceProcedure: OperationProcedure<ReplacementFacts, Wip
 function decideReplacement(situation: ReplacementSituation, instance: ObservedInstance): Decision {
   const { name } = instance;
   const { cluster, members, now } = situation;
-  // The removal of the old voter looks like scaling. `findMemberObstacle` checks for other changes.
+  // The removal of the old voter looks like scaling. `findMemberBlocker` checks for other changes.
   const rebuild = rebuildProcedure.decideNext({ ...situation, blockingActivity: undefined });
   const stage = determineStage(situation, name).kind;
   if (stage === "waiting") return prepareDeletion(situation, instance, rebuild);
@@ -88,7 +88,7 @@ function decideReplacement(situation: ReplacementSituation, instance: ObservedIn
     };
   if (stage === "cloning") {
     const { memberId } = instance.member ?? {};
-    const isNew = memberId !== undefined && memberId !== getPreOperationValue(situation, MEMBER_KEY(name));
+    const isNew = memberId !== undefined && memberId !== getPreOperationValue(situation, getMemberKey(name));
     return { ...rebuild, steps, ...(isNew && { before: { [SUCCESSOR_KEY]: memberId } }) };
   }
   // The data exists for as long as the pod does.
@@ -144,7 +144,7 @@ function prepareDeletion(
 /** After its removal, nothing reports the ID of an unresponsive member. */
 function recordOldMember({ members }: OperationSituation, name: string): Decision["before"] {
   const id = members.leader?.configuration?.voters.find((voter) => getInstanceName(voter) === name);
-  return id === undefined ? undefined : { [MEMBER_KEY(name)]: id };
+  return id === undefined ? undefined : { [getMemberKey(name)]: id };
 }
 
 const withRemovalStep = (

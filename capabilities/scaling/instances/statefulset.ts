@@ -16,7 +16,7 @@ import { buildInstanceSelector, buildMemberLabels, buildMemberPodTemplate, type 
 
 /**
  * Preserves the annotations for populating the volume (operations/volumeRefill.ts) and resizing the pod
- * (cluster/podResize.ts).
+ * (pods/podResize.ts).
  */
 function pickPreservedAnnotations(existing: StatefulSet | undefined): Record<string, string> {
   const { annotations = {} } = existing?.metadata ?? {};

@@ -1,4 +1,4 @@
-/** Implements `spec.stopped`, in the order that cluster/stopOrder.ts decides. The volumes are kept. */
+/** Implements `spec.stopped`, in the order that lifecycle/stopOrder.ts decides. The volumes are kept. */
 import type { ReconcileContext } from "../../core/reconciler/context";
 import { deleteClusterEndpointSlices } from "../../core/cluster/lifecycle/teardown";
 import { describeDisruptionWait } from "../../core/reconciler/disruption";

@@ -19,7 +19,7 @@ import { resolvePatchUpgradeImage } from "./desiredImage";
 
 /**
  * A newly recorded image takes effect in the next reconciliation. The current one still sees the previous
- * image and creates no pods with the new one (run/pinnedRepository.ts).
+ * image and creates no pods with the new one (loop/pinnedRepository.ts).
  */
 export async function reconcileImageCatalog(
   context: ReconcileContext,

@@ -93,13 +93,13 @@ export function buildIdentityPatch(
   backupFolder?: string,
 ): object | undefined {
   const { finalizers = [], labels = {}, annotations = {}, resourceVersion, name, uid } = metadata;
-  const wanted: Record<string, string> = { [ANNOTATION.clusterId]: identity.clusterId };
-  if (identity.initialised) wanted[ANNOTATION.initialised] = "true";
+  const desired: Record<string, string> = { [ANNOTATION.clusterId]: identity.clusterId };
+  if (identity.initialised) desired[ANNOTATION.initialised] = "true";
   if (identity.formerClusterIds.length > 0)
-    wanted[ANNOTATION.formerClusterIds] = identity.formerClusterIds.join(",");
+    desired[ANNOTATION.formerClusterIds] = identity.formerClusterIds.join(",");
   if (backupFolder !== undefined && uid !== undefined)
-    wanted[ANNOTATION.backupWriter] = formatBackupWriter(uid, backupFolder);
-  const missing = Object.entries(wanted).filter(([key, value]) => annotations[key] !== value);
+    desired[ANNOTATION.backupWriter] = formatBackupWriter(uid, backupFolder);
+  const missing = Object.entries(desired).filter(([key, value]) => annotations[key] !== value);
   const complete =
     finalizers.includes(CLEANUP_FINALIZER) && labels[LABEL.cluster] === name && missing.length === 0;
   if (complete) return undefined;
@@ -108,7 +108,7 @@ export function buildIdentityPatch(
       resourceVersion, // The patch replaces the whole list, so a concurrent write must cause a conflict.
       finalizers: [...new Set([...finalizers, CLEANUP_FINALIZER])],
       labels: { [LABEL.cluster]: name },
-      annotations: wanted,
+      annotations: desired,
     },
   };
 }

@@ -59,9 +59,9 @@ export function reconstructPreviousCluster(
   const set = findGroupSet(INSTANCES_GROUP);
   if (!set) return undefined;
   const pools = (next.spec.readReplicas ?? []).flatMap((pool) => {
-    const own = findGroupSet(pool.name);
+    const poolSet = findGroupSet(pool.name);
     const size = pool.storage?.size ?? applyClusterDefaults(next.spec).storage.size;
-    return own ? [{ ...pool, storage: { ...pool.storage, ...inferStorage(own, claims, size) } }] : [];
+    return poolSet ? [{ ...pool, storage: { ...pool.storage, ...inferStorage(poolSet, claims, size) } }] : [];
   });
   // An explicit image need not match `spec.version`.
   const version = next.spec.image === undefined ? inferVersion(set, repository) : undefined;
@@ -86,15 +86,15 @@ export function reconstructPreviousCluster(
 function inferStorage(
   { metadata, spec }: StatefulSet,
   claims: readonly KubeObject[],
-  wanted: string | number,
+  requestedSize: string | number,
 ): { readonly size?: string | number; readonly storageClass?: string | undefined } {
   const template = spec?.volumeClaimTemplates?.[0]?.spec;
   const size = template?.resources?.requests?.["storage"];
   if (template === undefined || size === undefined) return {};
   const claim = claims.find((one) => one.metadata.name === resourceNames.dataVolume(metadata.name));
   const recordedSize = claim?.metadata.annotations?.[ANNOTATION.specSize];
-  const isLarger = parseQuantity(size) > parseQuantity(wanted);
-  return { size: recordedSize ?? (isLarger ? wanted : size), storageClass: template.storageClassName };
+  const isLarger = parseQuantity(size) > parseQuantity(requestedSize);
+  return { size: recordedSize ?? (isLarger ? requestedSize : size), storageClass: template.storageClassName };
 }
 
 function inferVersion({ spec }: StatefulSet, repository: string): string | undefined {

@@ -32,8 +32,9 @@ export interface ClusterStopRequest {
 }
 
 export function buildStopRequest(cluster: DefaultedCluster, now: Date): ClusterStopRequest {
-  const since = cluster.status?.conditions?.find(({ type }) => type === "Reconciling");
-  const sinceMs = since?.status === "True" ? now.getTime() - Date.parse(since.lastTransitionTime) : 0;
+  const reconciling = cluster.status?.conditions?.find(({ type }) => type === "Reconciling");
+  const sinceMs =
+    reconciling?.status === "True" ? now.getTime() - Date.parse(reconciling.lastTransitionTime) : 0;
   const { generation = 1 } = cluster.metadata;
   return { epoch: getIntentEpoch(cluster), generation, overdue: sinceMs > PRIMARY_CLOSE_TIMEOUT_MS };
 }
@@ -44,8 +45,8 @@ export function decideNextStopStep(
   request: ClusterStopRequest,
 ): ClusterStopStep {
   const up = instances.filter(isUp);
-  const kept = findStopBlocker(up);
-  if (kept !== undefined) return wait(kept);
+  const blocker = findStopBlocker(up);
+  if (blocker !== undefined) return wait(blocker);
   const withPods = instances.filter(({ pod }) => pod !== undefined).map(({ name }) => name);
   if (up.length === 0)
     return withPods.length === 0 ? { do: "nothing" } : wait(`${withPods.join(", ")} to shut down`);

@@ -104,15 +104,15 @@ async function retainSecrets(kube: KubeClient, cluster: DefaultedCluster): Promi
 async function removeData(kube: KubeClient, cluster: DefaultedCluster): Promise<number> {
   const claims = await listClusterClaims(kube, cluster.metadata);
   await Promise.all(claims.map((claim) => kube.delete(toObjectRef(claim))));
-  const left = (await listClusterClaims(kube, cluster.metadata)).length;
-  if (left === 0)
+  const remaining = (await listClusterClaims(kube, cluster.metadata)).length;
+  if (remaining === 0)
     await Promise.all(
       (await readRetainedSecrets(kube, cluster)).map((secret) => kube.delete(toObjectRef(secret))),
     );
-  return left;
+  return remaining;
 }
 
 async function readRetainedSecrets(kube: KubeClient, cluster: DefaultedCluster): Promise<Secret[]> {
-  const own = await readClusterSecrets(kube, cluster);
-  return listRetainedSecretNames(cluster.metadata.name).flatMap((name) => own.get(name) ?? []);
+  const secrets = await readClusterSecrets(kube, cluster);
+  return listRetainedSecretNames(cluster.metadata.name).flatMap((name) => secrets.get(name) ?? []);
 }

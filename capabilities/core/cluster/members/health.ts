@@ -34,11 +34,11 @@ export function hasQuorumWithout(
   const { alive, needed } = leader.quorum;
   const counted = alive - (member !== undefined && isVoterInConfiguration(leader, name) ? 1 : 0);
   const others = instances.filter((one) => one.name !== name && one.kind !== "learner");
-  const standing = others.filter(
+  const available = others.filter(
     ({ name: other, pod, member: own }) =>
       pod?.terminating === false && own?.fenced === undefined && isVoterInConfiguration(leader, other),
   );
-  return Math.min(counted, standing.length) >= needed;
+  return Math.min(counted, available.length) >= needed;
 }
 
 /**
@@ -46,8 +46,11 @@ export function hasQuorumWithout(
  * weaker than `hasQuorumWithout`, because mysqld keeps running: clusters with one or two voters qualify when
  * all are ready. The leader's count is slightly stale, so members observed as not ready are excluded too.
  */
-export function canRestartVoterAgent({ quorum }: MemberStatus, wanted: readonly ObservedInstance[]): boolean {
-  const voting = wanted.filter(({ kind }) => kind !== "learner");
+export function canRestartVoterAgent(
+  { quorum }: MemberStatus,
+  instances: readonly ObservedInstance[],
+): boolean {
+  const voting = instances.filter(({ kind }) => kind !== "learner");
   const serving = voting.filter(
     ({ pod, member }) => pod?.terminating === false && member?.ready === true,
   ).length;

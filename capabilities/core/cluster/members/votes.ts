@@ -60,18 +60,20 @@ export const hasEmptyRaftState = ({ configuration, term }: MemberStatus): boolea
  * While no member responds, no voter can be added, so `lastVoterCount` is an upper limit.
  */
 export function countVoters(
-  wanted: readonly ObservedInstance[],
+  instances: readonly ObservedInstance[],
   statuses: readonly MemberStatus[],
   lastVoterCount?: number,
 ): { readonly quorum: QuorumCount; readonly missingVoters: readonly string[] } {
-  const newest = newestConfiguration(statuses);
+  const newest = findNewestConfiguration(statuses);
   const present = new Set(statuses.flatMap(({ memberId, fenced }) => (fenced ? [] : [memberId])));
-  const voting = wanted
+  const voting = instances
     .filter(({ kind }) => kind !== "learner")
     .slice(0, statuses.length === 0 ? lastVoterCount : undefined);
-  const silent = voting.filter(({ member }) => member === undefined || member.fenced).map(({ name }) => name);
+  const unresponsive = voting
+    .filter(({ member }) => member === undefined || member.fenced)
+    .map(({ name }) => name);
   const voters = newest?.voters.length ?? voting.length;
-  const missingVoters = newest?.voters.filter((id) => !present.has(id)).map(getInstanceName) ?? silent;
+  const missingVoters = newest?.voters.filter((id) => !present.has(id)).map(getInstanceName) ?? unresponsive;
   return {
     quorum: { voters, needed: computeElectionQuorum(voters), alive: voters - missingVoters.length },
     missingVoters,
@@ -83,14 +85,14 @@ export function listElectableInstances(
   instances: readonly ObservedInstance[],
   statuses: readonly MemberStatus[],
 ): readonly ObservedInstance[] {
-  const newest = newestConfiguration(statuses);
+  const newest = findNewestConfiguration(statuses);
   const names = newest?.voters.filter((id) => !newest.witnesses.includes(id)).map(getInstanceName) ?? [];
   return instances.filter(
     ({ name, kind, isInSpec }) => names.includes(name) || (isInSpec && kind === "voter"),
   );
 }
 
-const newestConfiguration = (statuses: readonly MemberStatus[]): Configuration | undefined =>
+const findNewestConfiguration = (statuses: readonly MemberStatus[]): Configuration | undefined =>
   statuses
     .flatMap(({ configuration }) => configuration ?? [])
     .sort((a, b) => b.term - a.term || b.version - a.version)[0];

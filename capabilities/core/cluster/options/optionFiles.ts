@@ -115,9 +115,9 @@ async function readSourceFiles(
     ...Object.entries(plain ?? {}).map(([at, text]) => [at, text.replace(/^\uFEFF/, "")] as const),
     ...Object.entries(encoded ?? {}).map(([at, text]) => [at, bytes(text)] as const),
   ].sort(([a], [b]) => (a < b ? -1 : 1));
-  const wanted = texts.filter(([at]) => key === undefined || at === key);
-  if (key !== undefined && wanted.length === 0) return { missing: `${kind} ${name} has no key ${key}` };
-  return { texts: wanted.map(([at, text]) => ({ title: `${kind} ${name}, ${at}`, text })) };
+  const selected = texts.filter(([at]) => key === undefined || at === key);
+  if (key !== undefined && selected.length === 0) return { missing: `${kind} ${name} has no key ${key}` };
+  return { texts: selected.map(([at, text]) => ({ title: `${kind} ${name}, ${at}`, text })) };
 }
 
 /** Returns the instances' startup options, or undefined if no StatefulSet exists yet. */
@@ -142,7 +142,7 @@ interface LocatedOption extends OptionFileEntry {
 
 /** Returns the valid options, and a report on the ignored lines. */
 export function validateOptionFiles(
-  rules: OptionFileDependencies["validate"],
+  validate: OptionFileDependencies["validate"],
   { cluster, startupOptions, texts }: OptionFileInput,
 ): Required<LoadedFileOptions> {
   const read = texts.map(({ title, text }) => ({
@@ -160,10 +160,10 @@ export function validateOptionFiles(
   const refused = new Map([
     ...findUnsuitablePaths(cluster, startupOptions, [...optionsByName.values()]),
     ...findMismatchedCharset(cluster, optionsByName),
-    ...findRejectedOptions(rules, cluster, optionsByName),
+    ...findRejectedOptions(validate, cluster, optionsByName),
   ]);
   const redundant = [...refused.keys()].filter(({ name, value }) => isRedundantOption(name, value));
-  const kept = startupOptions
+  const immutable = startupOptions
     ? findChangedImmutableOptions(startupOptions, optionsByName, own)
     : new Map<string, MysqlOptionValue | undefined>();
   const lines = [
@@ -173,19 +173,21 @@ export function validateOptionFiles(
     ...[...refused]
       .filter(([one]) => !redundant.includes(one))
       .map(([{ title, line, name }, reason]) => ({ title, line, reason: `${name} ${reason}` })),
-    ...[...kept.keys()].flatMap((name) => {
+    ...[...immutable.keys()].flatMap((name) => {
       const one = optionsByName.get(name);
       return one
         ? [{ ...one, reason: `${name} cannot be changed after creation. Create a new cluster to change it.` }]
         : [];
     }),
   ];
-  const taken = [...optionsByName.values()].filter(
-    (one) => !refused.has(one) && !kept.has(toBareOptionName(one.name)),
+  const accepted = [...optionsByName.values()].filter(
+    (one) => !refused.has(one) && !immutable.has(toBareOptionName(one.name)),
   );
-  const stay = [...kept].flatMap(([name, value]) => (value === undefined ? [] : [[name, value] as const]));
+  const originals = [...immutable].flatMap(([name, value]) =>
+    value === undefined ? [] : [[name, value] as const],
+  );
   return {
-    options: Object.fromEntries([...taken.map(({ name, value }) => [name, value] as const), ...stay]),
+    options: Object.fromEntries([...accepted.map(({ name, value }) => [name, value] as const), ...originals]),
     report: {
       ignoredLines: formatIgnoredLines(lines),
       notices: [...read.flatMap(describeIgnoredGroups), ...describeRedundantOptions(redundant)],
@@ -226,18 +228,18 @@ const describeRedundantOptions = (options: readonly LocatedOption[]): string[] =
 const MAX_VALIDATION_ROUNDS = 3;
 
 function findRejectedOptions(
-  rules: OptionFileDependencies["validate"],
+  validate: OptionFileDependencies["validate"],
   cluster: DefaultedCluster,
   optionsByName: ReadonlyMap<string, LocatedOption>,
 ): ReadonlyMap<LocatedOption, string> {
   const refused = new Map<LocatedOption, string>();
   for (let round = 0; round < MAX_VALIDATION_ROUNDS; round += 1) {
-    const left = [...optionsByName.values()].filter((one) => !refused.has(one));
-    const options = Object.fromEntries(left.map(({ name, value }) => [name, value]));
+    const remaining = [...optionsByName.values()].filter((one) => !refused.has(one));
+    const options = Object.fromEntries(remaining.map(({ name, value }) => [name, value]));
     const { configFrom: _, ...spec } = cluster.spec;
-    const found = rules({ ...cluster, spec: { ...spec, config: { ...options, ...spec.config } } });
+    const found = validate({ ...cluster, spec: { ...spec, config: { ...options, ...spec.config } } });
     const errors = found.flatMap(({ severity, path: [, field, name], message }) => {
-      const one = field === "config" ? left.find((option) => option.name === name) : undefined;
+      const one = field === "config" ? remaining.find((option) => option.name === name) : undefined;
       return severity === "error" && one ? [[one, message] as const] : [];
     });
     if (errors.length === 0) break;

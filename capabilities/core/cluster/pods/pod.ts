@@ -180,20 +180,20 @@ function buildContainersAndVolumes(
   settings: PodTemplateInput["settings"],
 ): PodContents {
   const all = [definition.container, ...(definition.sidecars ?? [])].map((one) => ({
-    recipe: one,
-    running:
+    container: one,
+    runtime:
       "image" in one
         ? resolveThirdPartyRuntime(one)
         : resolveBundleRuntime(one, definition.cluster, settings),
   }));
-  const initContainers = all.flatMap(({ running }) => running.initContainers);
+  const initContainers = all.flatMap(({ runtime }) => runtime.initContainers);
   const volumes = [
-    ...all.flatMap(({ running }) => running.bundleVolumes),
-    ...all.flatMap((one) => one.recipe.volumes),
+    ...all.flatMap(({ runtime }) => runtime.bundleVolumes),
+    ...all.flatMap((one) => one.container.volumes),
   ];
   return {
     ...(initContainers.length > 0 && { initContainers }),
-    containers: all.map((one) => buildContainer(one.recipe, one.running)),
+    containers: all.map((one) => buildContainer(one.container, one.runtime)),
     volumes: volumes.flatMap((one) => one.volumes),
   };
 }

@@ -148,11 +148,11 @@ const describeDisk = (resources: ContainerResources | undefined): string =>
  * Releases before 0.4.0 left a pod running when only its ephemeral storage changed. An upgrade must not restart
  * such a pod, so only a change that this controller has seen counts.
  */
-export function hasSeenDiskChange(existing: StatefulSet | undefined, wanted: ContainerResources): boolean {
+export function hasSeenDiskChange(existing: StatefulSet | undefined, desired: ContainerResources): boolean {
   if (!existing?.spec) return false;
   return (
     existing.metadata.annotations?.[ANNOTATION.ephemeralStorageChanged] !== undefined ||
-    describeDisk(getRequestedPodResources(existing.spec.template)) !== describeDisk(wanted)
+    describeDisk(getRequestedPodResources(existing.spec.template)) !== describeDisk(desired)
   );
 }
 
@@ -230,20 +230,20 @@ function listCandidateSpecs({ requests, limits }: ContainerResources): readonly 
 
 /** Returns the desired resources together with the values that were added to the pod, which a resize must keep. */
 function computeDesiredResources(
-  wanted: V1ResourceRequirements,
+  desired: V1ResourceRequirements,
   original: ContainerResources,
   specified: ContainerResources,
 ): V1ResourceRequirements {
   const getAdded = (part: keyof ContainerResources) =>
     omitAmounts(original[part], Object.keys(specified[part] ?? {}));
-  const limits = { ...getAdded("limits"), ...wanted.limits };
-  const disk = wanted.limits?.[EPHEMERAL_STORAGE];
+  const limits = { ...getAdded("limits"), ...desired.limits };
+  const disk = desired.limits?.[EPHEMERAL_STORAGE];
   const requests = {
     ...(disk !== undefined && { [EPHEMERAL_STORAGE]: disk }),
     ...getAdded("requests"),
-    ...wanted.requests,
+    ...desired.requests,
   };
-  return { ...wanted, requests, ...(Object.keys(limits).length > 0 && { limits }) };
+  return { ...desired, requests, ...(Object.keys(limits).length > 0 && { limits }) };
 }
 
 /** Since Kubernetes 1.33, these pod conditions indicate an incomplete resize. */

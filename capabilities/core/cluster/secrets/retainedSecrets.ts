@@ -40,10 +40,10 @@ export function diffSecretOwners(
   const { ownerReferences = [], name } = metadata;
   const belongsToCluster = (owner: OwnerReference) =>
     owner.kind === cluster.kind && owner.name === cluster.metadata.name;
-  const wanted = buildSecretOwners(cluster, name);
+  const desired = buildSecretOwners(cluster, name);
   const uids = (owners: readonly OwnerReference[]) => owners.map(({ uid }) => uid).join();
-  if (uids(ownerReferences.filter(belongsToCluster)) === uids(wanted)) return undefined;
-  return [...ownerReferences.filter((owner) => !belongsToCluster(owner)), ...wanted];
+  if (uids(ownerReferences.filter(belongsToCluster)) === uids(desired)) return undefined;
+  return [...ownerReferences.filter((owner) => !belongsToCluster(owner)), ...desired];
 }
 
 /**

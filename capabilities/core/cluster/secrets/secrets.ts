@@ -46,11 +46,11 @@ export async function readClusterSecrets(
   const labelled = await kube.list<Secret>({ ...kind, labels, maxItems: MAX_LISTED_SECRETS });
   const own = listClusterSecretNames(name);
   const listed = labelled.filter(({ metadata }) => own.includes(metadata.name));
-  const left = own.filter((one) => !listed.some(({ metadata }) => metadata.name === one));
+  const unlisted = own.filter((one) => !listed.some(({ metadata }) => metadata.name === one));
   const isListComplete = labelled.length < MAX_LISTED_SECRETS;
   const read = isListComplete
     ? []
-    : await Promise.all(left.map((one) => kube.get<Secret>({ ...kind, name: one })));
+    : await Promise.all(unlisted.map((one) => kube.get<Secret>({ ...kind, name: one })));
   const others = read.flatMap((secret) =>
     secret?.metadata.labels?.[LABEL.cluster] === name ? [secret] : [],
   );
