@@ -140,9 +140,7 @@ export function buildExporterDeployment(
           env: [],
           resources: METRICS_SERVER_RESOURCES,
           ports: [{ name: METRICS_PORT_NAME, containerPort: METRICS_PORT, protocol: "TCP" }],
-          probes: {
-            readinessProbe: { httpGet: { path: "/healthz", port: METRICS_PORT }, periodSeconds: 5 },
-          },
+          probes: { readinessProbe: { httpGet: { path: "/healthz", port: METRICS_PORT }, periodSeconds: 5 } },
           volumes: buildVolumes(input),
         },
         ...(isExporterEnabled(monitoring) && { sidecars: [buildExporterContainer(input, settings)] }),

@@ -14,7 +14,6 @@ const REAPPLY_INTERVAL_MS = 600_000;
 
 export interface UnwatchedApplyResult {
   readonly foreignObjects: readonly ForeignObject[];
-  /** True if the API server does not serve the kind. */
   readonly isKindMissing: boolean;
 }
 

@@ -33,7 +33,6 @@ const OPEN_STEP = "take the writes";
 
 interface MoveReplicaOf {
   readonly action: "move";
-  /** The cluster that becomes the replica. */
   readonly newReplica: "source" | "this";
 }
 

@@ -94,10 +94,7 @@ function decideNext(situation: OperationSituation): OperationDecision<Recover> {
     }
     if (recordedLoss === undefined)
       return { steps: buildSteps(["Running", "Pending", "Pending"]), effect: {} };
-    return {
-      steps: buildSteps(["Succeeded", "Running", "Pending"], recordedLoss),
-      effect: { recordedLoss },
-    };
+    return { steps: buildSteps(["Succeeded", "Running", "Pending"], recordedLoss), effect: { recordedLoss } };
   }
   if (writer?.name !== name)
     return {

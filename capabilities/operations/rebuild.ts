@@ -312,12 +312,7 @@ function describeReplacementWait(situation: RebuildSituation, name: string): str
 function buildSteps(situation: RebuildSituation): readonly OperationStepState[] {
   return listTargets(situation).flatMap((name): OperationStepState[] => {
     const stage = determineStage(situation, name);
-    const empty = {
-      waiting: "Pending",
-      wiping: "Running",
-      cloning: "Succeeded",
-      done: "Succeeded",
-    } as const;
+    const empty = { waiting: "Pending", wiping: "Running", cloning: "Succeeded", done: "Succeeded" } as const;
     const clone = { waiting: "Pending", wiping: "Pending", cloning: "Running", done: "Succeeded" } as const;
     return [
       { name: nameWipeStep(name), phase: empty[stage.kind] },

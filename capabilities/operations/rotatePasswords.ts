@@ -29,7 +29,6 @@ const STEP = "replace the passwords";
 type RotatedUser = MySQLUser & KubeObject;
 
 interface Facts {
-  /** The users whose passwords are rotated. */
   readonly users: readonly RotatedUser[];
 }
 

@@ -159,7 +159,6 @@ type TransferResult =
   | {
       readonly accepted: false;
       readonly reason: string;
-      /** Whether the agent responded. */
       readonly hasResponded: boolean;
       /** The primary postponed the switchover and has not changed anything yet. */
       readonly isPostponed?: true;

@@ -10,7 +10,6 @@ export interface CaRotationState {
   readonly isDue: boolean;
   /** The new CA exists but signs nothing yet. */
   readonly hasNextCa: boolean;
-  /** A previous CA is still trusted. */
   readonly hasPreviousCa: boolean;
   /** The time of the last step, in Unix milliseconds. */
   readonly changedMs: number;

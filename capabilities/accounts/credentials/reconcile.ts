@@ -58,9 +58,7 @@ export async function reconcileCredentials(
       context,
       resourceNames.systemSecret(name),
       async () => buildSystemSecretValues(generatePassword(), generatePassword()),
-      {
-        [ANNOTATION.clusterId]: context.clusterId,
-      },
+      { [ANNOTATION.clusterId]: context.clusterId },
     ),
   ]);
   const logins = await readSourceLogins(context);
@@ -82,10 +80,7 @@ export async function reconcileCredentials(
   };
   await Promise.all([
     updateManagedSecret(context, root, { data: buildLoginPatch(root, logins.root) }),
-    updateManagedSecret(context, app, {
-      annotations,
-      data: Object.keys(data).length > 0 ? data : undefined,
-    }),
+    updateManagedSecret(context, app, { annotations, data: Object.keys(data).length > 0 ? data : undefined }),
     updateManagedSecret(context, system, { annotations: diffIdentityAnnotations(system, context, false) }),
   ]);
   const sourceMismatch = describeLoginMismatch(name, { root, app }, logins);

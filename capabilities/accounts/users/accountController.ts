@@ -68,7 +68,6 @@ export interface AccountControllerDependencies {
 }
 
 interface UserState {
-  /** The UID of the MySQLUser. */
   readonly uid: string | undefined;
   readonly cacheKey: string;
   /** The number of consecutive Kubernetes API failures for this user. */

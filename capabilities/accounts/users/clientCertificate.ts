@@ -36,7 +36,6 @@ export interface ClientCertificateContext {
   readonly caBundle: string;
   /** The cluster's settings, which determine the certificate's lifetime. */
   readonly tls: MySQLCluster["spec"]["tls"];
-  /** True if the Secret is known to exist. */
   readonly secretExists: boolean;
   /** On a replica cluster: the subject that the source has chosen, in MySQL's format. */
   readonly requiredSubject?: string;

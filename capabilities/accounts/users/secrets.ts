@@ -61,7 +61,6 @@ export interface UserSecretsContext {
   /** The record last seen in the connection Secret, if the controller remembers one. */
   readonly previousRecord?: PasswordRecord;
   readonly tls: Certificates["tls"];
-  /** Whether there is a Secret with a client certificate. */
   readonly hasCertificate: boolean;
   /** Set while the account is replicated from another cluster, which then decides the password. */
   readonly replicatedLogin?: ReplicatedLogin;

@@ -267,7 +267,6 @@ interface ScheduleStatusInput {
   readonly backups: readonly MySQLBackup[];
   readonly nextRun?: Date;
   readonly lastRun?: Date;
-  /** The message about a skipped run. */
   readonly skipMessage?: string;
   readonly wait?: ScheduleWait;
   readonly now: Date;

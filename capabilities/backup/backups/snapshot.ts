@@ -157,10 +157,7 @@ export function describeKnownSnapshotLimitation(
 export const buildSnapshotLimitation = (
   storageClass: string | undefined,
   now: Date,
-): UnsupportedSnapshotStorage => ({
-  storageClass: storageClass ?? "",
-  since: formatRfc3339(now),
-});
+): UnsupportedSnapshotStorage => ({ storageClass: storageClass ?? "", since: formatRfc3339(now) });
 
 export const describeStorageClass = (name: string | undefined): string =>
   name === undefined || name === "" ? "The storage driver" : `StorageClass ${name}`;

@@ -66,7 +66,6 @@ export interface BackupStartDetails {
   readonly location: string;
   readonly store: ClusterStoreEntry;
   readonly source: string;
-  /** The name of the backup's VolumeSnapshot. */
   readonly snapshot?: string;
 }
 

@@ -172,7 +172,6 @@ export interface MysqldJobOptions {
    * spec.backup.job.pod does not apply.
    */
   readonly memberPlacement?: Pick<JobPlacement, "affinity">;
-  /** The volume that receives the data. */
   readonly dataVolume: V1Volume;
   readonly dataPath: string;
   /** Additional volumes that the Job reads. */
@@ -263,10 +262,7 @@ function buildJob(
         namespace,
         metadata: {
           labels: own.labels,
-          annotations: {
-            ...own.annotations,
-            ...buildAutoscalerAnnotations(definition.affinity),
-          },
+          annotations: { ...own.annotations, ...buildAutoscalerAnnotations(definition.affinity) },
         },
         definition: { runsOnce: true, graceSeconds: 10, ...definition },
       }),

@@ -177,11 +177,7 @@ async function recordSwap(
 ): Promise<MySQLRestore> {
   const { restoredTo = "" } = restore.status ?? {};
   const origin = await describeRestoreOrigin(context, restore);
-  const about = {
-    preRestoreDatabases: listPreRestoreDatabases(restore).join(", "),
-    failedObjects,
-    origin,
-  };
+  const about = { preRestoreDatabases: listPreRestoreDatabases(restore).join(", "), failedObjects, origin };
   // The account goes first, because nothing returns to this step once the phase has changed.
   await deleteRestoreUser(context, restore);
   const written = await writeRecordStatus(

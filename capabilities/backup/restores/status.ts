@@ -18,10 +18,7 @@ const withCondition = (
   status: MySQLRestoreStatus,
   condition: ObservedCondition,
   now: Date,
-): MySQLRestoreStatus => ({
-  ...status,
-  conditions: mergeConditions(status, [condition], now),
-});
+): MySQLRestoreStatus => ({ ...status, conditions: mergeConditions(status, [condition], now) });
 
 /**
  * Builds the status of an unfinished restore. With `isBlocked`, the Failed condition repeats the message
@@ -85,10 +82,7 @@ export function buildStartedRestoreStatus(
 export const buildPreparedRestoreStatus = (
   status: MySQLRestoreStatus,
   restoredTo: string,
-): MySQLRestoreStatus => ({
-  ...status,
-  restoredTo: restoredTo.slice(0, 1_024),
-});
+): MySQLRestoreStatus => ({ ...status, restoredTo: restoredTo.slice(0, 1_024) });
 
 /** From this status on, only a member with the new `clusterId` may become the primary. */
 export function buildSwappingRestoreStatus(

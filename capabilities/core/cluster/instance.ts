@@ -33,7 +33,6 @@ export interface ObservedInstance {
   /** The desired state of the pod and mysqld. Absent if the member is no longer in the spec. */
   readonly target?: {
     readonly revision: string;
-    /** The MySQL image. */
     readonly image?: string;
     /** Absent on the witness. */
     readonly options?: MyCnfOptions;

@@ -109,9 +109,7 @@ export function buildAgentIntent(
     ...(bootstrapsWithData(cluster.spec) && { restored: true }),
     ...(((isStopRequested(cluster) && !isStopBlocked) ||
       isClosedToWrites ||
-      isAwaitingFinalArchive(cluster)) && {
-      stopped: true,
-    }),
+      isAwaitingFinalArchive(cluster)) && { stopped: true }),
     ...buildZoneIntent(cluster, instances),
     ...buildAsyncIntent(cluster.spec),
     ...buildDelayIntent(cluster.spec),

@@ -27,7 +27,6 @@ export interface ResolvedSourceCluster {
   readonly primary?: ArchiverConfig["source"];
   /** Credentials that allow only reading the source's binary log and cloning its data. */
   readonly credentials: Readonly<Record<"repl-username" | "repl-password" | "ca.crt", string>>;
-  /** The user names of the source's agent accounts. */
   readonly agentUsernames: readonly string[];
 }
 

@@ -44,7 +44,6 @@ export class ClusterController {
   private readonly queue: WorkQueue;
   private failedResyncs = 0;
   private readonly resyncTracker = new ResyncTracker(() => performance.now());
-  /** At least one resync has succeeded. */
   hasResynced = false;
   private timer: NodeJS.Timeout | undefined;
   private readonly delayedRequests = new Map<

@@ -9,7 +9,6 @@ import { registerRestoreTestMetrics } from "./restoreTestMetrics";
 import { findClusterCondition } from "../reconciler/statusFacts";
 
 export interface ClusterMetricSources {
-  /** The cached clusters. */
   readonly cachedClusters?: () => readonly MySQLCluster[];
   /** Returns undefined until the backups have been loaded. */
   readonly backupHistory?: (cluster: MySQLCluster) => BackupHistorySummary | undefined;

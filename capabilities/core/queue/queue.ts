@@ -23,7 +23,6 @@ export interface ReconcileResult {
 }
 
 export interface WorkQueueOptions {
-  /** The maximum number of concurrent runs. */
   readonly maxConcurrent: number;
   /** The maximum number of concurrent runs per namespace. Defaults to `maxConcurrent`. */
   readonly maxPerNamespace?: number;
@@ -70,7 +69,6 @@ interface WorkQueueEntry {
 
 export class WorkQueue {
   private readonly entries = new Map<string, WorkQueueEntry>();
-  /** The waiting keys. */
   private readonly lanes = { change: new FairQueueLane(), routine: new FairQueueLane() } as const;
   private readonly runningByNamespace = new Map<string, number>();
   private consecutiveChanges = 0;

@@ -112,7 +112,6 @@ export interface ObservedClusterState {
   readonly backups: {
     /** Absent until a newly started controller has listed the backups. */
     readonly summary?: BackupHistorySummary;
-    /** The name of the running backup. */
     readonly runningBackup?: string;
     /** Set while a deleted cluster is waiting for its final backup. */
     readonly finalBackupWait?: FinalBackupWait;
@@ -125,7 +124,6 @@ export interface ObservedClusterState {
   readonly bootstrapResult: { readonly error?: string };
   /** Set if the cluster's image comes from a catalog or from the Porpoise release. */
   readonly catalog: {
-    /** The pending image update. */
     readonly pendingUpdate?: {
       readonly image: string;
       readonly waitsFor: string;
@@ -134,14 +132,8 @@ export interface ObservedClusterState {
     /** A problem that the user must correct, as a sentence. */
     readonly fault?: string;
   };
-  readonly scheduledStop: {
-    /** What the scheduled stop is waiting for. */
-    readonly waitsFor?: string;
-    /** Why the scheduled stop was skipped. */
-    readonly skipReason?: string;
-  };
+  readonly scheduledStop: { readonly waitsFor?: string; readonly skipReason?: string };
   readonly monitoring: {
-    /** What the monitoring pod is waiting for, if anything. */
     readonly waitsFor?: string;
     /** The wait needs manual intervention. */
     readonly isStuck?: true;
@@ -151,16 +143,13 @@ export interface ObservedClusterState {
   /** Present while an edit of spec.version is held back. */
   readonly upgradeCheck: UpgradeCheckState;
   readonly preferredPrimary: {
-    /** The preferred primary. */
     readonly target: string;
     /** Absent if this reconcile requested the switchover. */
     readonly waitsFor?: string;
-    /** The requeue delay. */
     readonly requeueAfterMs?: number;
   };
   /** Present while the primary's disk is slow. */
   readonly slowDisk: {
-    /** The target of the switchover. */
     readonly target?: string;
     /** The attempt that must be stored first. Without it, this reconcile has requested the switchover. */
     readonly record?: NonNullable<NonNullable<MySQLCluster["status"]>["slowDisks"]>[number];
@@ -177,9 +166,7 @@ export interface ObservedClusterState {
     readonly routing?: "PreferSameNode" | "Local" | "Cluster";
     /** Service `<c>` routes to the proxies. */
     readonly isRoutedToProxies: boolean;
-    /** Why the proxy rejects its current configuration. */
     readonly configError?: string;
-    /** Why a proxy pod is not running. */
     readonly podProblem?: { readonly reason: string; readonly message: string };
   };
   readonly binlogService: { readonly instances: number; readonly ready: number; readonly message?: string };
@@ -263,14 +250,12 @@ export interface VolumeState {
   readonly isStuck?: true;
   /** The field, cause and remedy if the volume is kept because its replacement would fail. */
   readonly problem?: string;
-  /** The replacement is waiting for a maintenance window. */
   readonly awaitsWindow?: true;
   /** Automatic expansion has reached its maximum size. */
   readonly isAtMax?: true;
   /** The current StorageClass, and the one that the volume is moving to. */
   readonly storageClass?: string;
   readonly targetStorageClass?: string;
-  /** The volume will be replaced by a smaller one. */
   readonly shrinks?: true;
   /** The volume is a directory on the node's disk, so a larger claim adds no space. */
   readonly isNodeDirectory?: true;
@@ -289,13 +274,11 @@ export interface RolloutProgress {
   readonly waitsFor?: string;
   /** Why the replacement of the next pod would not start. */
   readonly preflightProblem?: string;
-  /** The pod that was restarted. */
   readonly restarted?: { readonly name: string; readonly reason: string };
   /** The user restarts the pods (`update.strategy: onDelete`). */
   readonly isOnDelete: boolean;
   /** The next step needs the user's approval (`update.canary`, `update.primary`). */
   readonly needsApproval?: true;
-  /** The next step is waiting for a maintenance window. */
   readonly awaitsWindow?: true;
   /** When the change that needs these restarts was first seen (RFC 3339). */
   readonly since?: string;

@@ -11,7 +11,6 @@ import type { ObservedClusterState } from "./observed";
 
 export interface ApplyProblems {
   readonly foreignObjects: readonly Pick<ForeignObject, "ref" | "dependents">[];
-  /** The objects that could not be applied. */
   readonly failed?: readonly Pick<ObjectApplyFailure, "ref" | "dependents">[];
 }
 

@@ -42,9 +42,7 @@ export interface Reconciler {
   readonly beforeTeardown?: Reconciler["reconcile"];
   /** If several reconcilers report the same condition, the first unhealthy finding wins. */
   conditions?(facts: ClusterStatusContext): readonly ConditionFinding[];
-  /** Returns the reconciler's part of the status. */
   status?(facts: ClusterStatusContext): Partial<ClusterStatus>;
-  /** Returns the events for a status change. */
   events?(change: ClusterStatusChange): readonly ClusterEvent[];
   /** Returns the delay before the next reconcile, or undefined if the watches are sufficient. */
   requeueAfterMs?(after: ClusterStatus, observed: Partial<ObservedClusterState>): number | undefined;

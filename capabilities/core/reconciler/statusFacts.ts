@@ -56,12 +56,7 @@ export const falseCondition = (
   type: ConditionType,
   reason: ConditionReason,
   message: string,
-): ConditionFinding => ({
-  type,
-  status: "False",
-  reason,
-  message: message.slice(0, MAX_MESSAGE_LENGTH),
-});
+): ConditionFinding => ({ type, status: "False", reason, message: message.slice(0, MAX_MESSAGE_LENGTH) });
 
 /** Reports that the cluster cannot progress without intervention. */
 export const stalledCondition = (reason: ConditionReason, message: string): ConditionFinding => ({

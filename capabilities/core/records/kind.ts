@@ -16,7 +16,6 @@ export type ClusterRecordResource = PorpoiseResource<
 
 export interface RecordKindDefinition<R extends ClusterRecordResource> {
   readonly kind: string;
-  /** The record has reached a terminal phase. */
   isFinished(record: R): boolean;
   /** Expired records are deleted. By default, records never expire. */
   isExpired?(record: R, now: Date): boolean;

@@ -17,7 +17,6 @@ export interface ObjectControllerDefinition<O extends KubeObject> {
   readonly kind: string;
   /** Reduces an object to the fields that `isDue` needs. */
   trim(object: KubeObject): KubeObject;
-  /** Checks whether the object needs to be reconciled now. */
   isDue(object: O, now: Date): boolean;
   /** Reconciles the object, which may no longer be due. Returns when to requeue it, if work remains. */
   run(object: O, now: Date): Promise<ReconcileResult | undefined>;

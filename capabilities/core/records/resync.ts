@@ -30,7 +30,6 @@ export interface RecordResyncOptions<R extends ClusterRecordResource> {
   onListed?(all: readonly R[]): void;
   /** Exempts an expired record, so that it does not use up the limit of each resync. */
   isExemptFromExpiry?(record: R): boolean;
-  /** Deletes an expired record. */
   expire(store: Pick<ClusterRecordStore<R>, "kube" | "log" | "now">, record: R): Promise<void>;
   /** Fails a record whose namespace its cluster does not allow. */
   onNamespaceDenied(store: ClusterRecordStore<R>, record: R, problem: ValidationProblem): Promise<void>;

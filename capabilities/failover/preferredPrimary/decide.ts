@@ -14,7 +14,6 @@ const ZERO_WEIGHT_DELAY_MS = 60_000;
 export interface WeightedVoter {
   readonly name: string;
   readonly weight: number;
-  /** The instance's health problem, if any. */
   readonly healthProblem: string | undefined;
   /** When the pod last became Ready, in Unix ms. Undefined if it is not Ready. */
   readonly readySinceMs: number | undefined;

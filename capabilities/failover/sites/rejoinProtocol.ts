@@ -26,7 +26,6 @@ export interface WriterSite {
 }
 
 export interface SiteRejoinProgress {
-  /** What the writer still has to do, if anything. */
   readonly waitsFor?: string | undefined;
   /** The deposed cluster's extra transactions cannot be rolled back, so it has to clone the writer. */
   readonly needsClone?: true;

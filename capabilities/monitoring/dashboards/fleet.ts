@@ -42,9 +42,7 @@ export const FLEET_DASHBOARD: DashboardDefinition = {
           title: "Max time since backup",
           kind: "stat",
           unit: "s",
-          queries: {
-            age: `max(time() - (porpoise_last_good_backup_timestamp_seconds{$matchers} > 0))`,
-          },
+          queries: { age: `max(time() - (porpoise_last_good_backup_timestamp_seconds{$matchers} > 0))` },
         },
         {
           title: "Lowest free space",

@@ -31,12 +31,7 @@ export const MYSQL_DASHBOARD: DashboardDefinition = {
     {
       title: "Overview",
       panels: [
-        {
-          title: "Up",
-          kind: "stat",
-          unit: "none",
-          queries: { "{{instance}}": gaugeByInstance("mysql_up") },
-        },
+        { title: "Up", kind: "stat", unit: "none", queries: { "{{instance}}": gaugeByInstance("mysql_up") } },
         {
           title: "Uptime",
           kind: "stat",

@@ -32,7 +32,6 @@ export interface DashboardVariable {
   readonly name: string;
   /** The query that lists the variable's values. */
   readonly query: string;
-  /** Allows selecting several or all values. */
   readonly isMultiValue?: true;
 }
 

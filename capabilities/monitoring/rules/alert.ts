@@ -14,7 +14,6 @@ export interface AlertDefinition {
   readonly for: string;
   /** A sentence that states the problem. It may use Prometheus templates such as `{{ $value }}`. */
   readonly summary: string;
-  /** What the user should do. */
   readonly remedy: string;
   /** The manual page, optionally with an anchor. */
   readonly runbookPage: string;

@@ -42,10 +42,7 @@ export const buildAlertRule = (
 export const buildRecordingRule = (
   { record, expr }: RecordingRule,
   scope?: PrometheusRuleScope,
-): RecordingRule => ({
-  record,
-  expr: applyRuleScope(expr, scope),
-});
+): RecordingRule => ({ record, expr: applyRuleScope(expr, scope) });
 
 /** Without a scope, the rules cover every cluster that Prometheus scrapes. */
 export const buildClusterRuleGroups = (

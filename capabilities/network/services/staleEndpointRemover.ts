@@ -39,7 +39,6 @@ const getEndpointKey = ({ slice, address }: StaleEndpoint): string => `${slice.m
 export class StaleEndpointRemover {
   /** The removal deadline of each stale endpoint, in Unix milliseconds, by cluster. */
   private readonly deadlines = new Map<string, ReadonlyMap<string, number>>();
-  /** The timer for each cluster's next check. */
   private readonly timers = new Map<string, NodeJS.Timeout>();
   private readonly removalsInProgress = new Set<string>();
 

@@ -132,10 +132,7 @@ function buildScheduling({
   const own = { matchLabels: { [LABEL.cluster]: metadata.name, [LABEL.component]: "instance" } };
   const voting = { ...own, matchExpressions: [{ key: LABEL.pool, operator: "DoesNotExist" } as const] };
   const pooled = { matchLabels: { ...own.matchLabels, [LABEL.pool]: member.group } };
-  const term = {
-    labelSelector: member.kind === "learner" ? pooled : voting,
-    topologyKey: pod.topologyKey,
-  };
+  const term = { labelSelector: member.kind === "learner" ? pooled : voting, topologyKey: pod.topologyKey };
   // Without a spread constraint, free resources and cached images can outweigh the preferred anti-affinity.
   // It is only a preference, so a single node still works.
   const spread = { ...term, maxSkew: 1, whenUnsatisfiable: "ScheduleAnyway" } as const;

@@ -71,10 +71,7 @@ export const scaleInReconciler: Reconciler = {
         volume === "none"
           ? "Its data is deleted with its pod"
           : `Its volume ${resourceNames.dataVolume(name)} ${fate}`;
-      return {
-        reason: "MemberRemoved",
-        message: `Removed ${name} from the cluster. ${data}.`,
-      };
+      return { reason: "MemberRemoved", message: `Removed ${name} from the cluster. ${data}.` };
     }),
 };
 

@@ -25,7 +25,6 @@ export function applyReadPoolSizes(
 
 export interface ReadPoolObservation {
   readonly cluster: string;
-  /** The instance counts by pool name. */
   readonly countsByPool: Readonly<
     Record<string, { readonly all: number; readonly ready: number } | undefined>
   >;

@@ -30,7 +30,6 @@ export interface OperatingHoursInput {
   /** The state that is recorded in the cluster's annotation. */
   readonly recordedState: string | undefined;
   readonly isStopped: boolean;
-  /** What a stop has to wait for, if anything. */
   readonly blockingActivity: string | undefined;
   readonly now: Date;
 }

@@ -42,7 +42,6 @@ export interface VolumeSizePlan {
   readonly targetStorageClass?: string;
   /** The spec requests another class. Unlike `targetStorageClass`, this is known before the move is recorded. */
   readonly changesClass?: boolean;
-  /** The volume will be replaced by a smaller one. */
   readonly shrinks?: true;
   /** The volume needs more space but has reached autoGrow.max. */
   readonly isAtMax?: true;

@@ -26,9 +26,7 @@ import { findAgentEndpoint } from "../../core/lookups/agentEndpoint";
 type StepResult = Pick<
   RolloutProgress,
   "waitsFor" | "restarted" | "needsApproval" | "awaitsWindow" | "preflightProblem"
-> & {
-  readonly isPaused?: boolean;
-};
+> & { readonly isPaused?: boolean };
 
 export async function reconcileRollout(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
   const outdated = [...planRollingRestart(context.members.all).outdated].map(([{ name }, reason]) => ({

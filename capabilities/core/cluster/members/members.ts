@@ -41,7 +41,6 @@ export interface ClusterMembers {
   readonly missingVoters: readonly string[];
   /** The members that could be elected now or soon. */
   readonly electable: readonly ObservedInstance[];
-  /** The membership change in progress. */
   readonly pendingChange?: PendingMembershipChange;
   /** Uses the leader's configuration, and returns true if that is unknown. */
   hasVote(name: string): boolean;

@@ -82,10 +82,7 @@ function applyContainerAdditions(main: V1Container, added: UserPodAdditions): V1
  * arbitrary code or trust any certificate, so they are cleared in `env`, which takes precedence.
  */
 const CLEARED_NODE_VARIABLES = ["NODE_OPTIONS", "NODE_TLS_REJECT_UNAUTHORIZED", "NODE_EXTRA_CA_CERTS"].map(
-  (name) => ({
-    name,
-    value: "",
-  }),
+  (name) => ({ name, value: "" }),
 );
 
 /**
@@ -105,10 +102,7 @@ function buildUserContainers(
 }
 
 /** The "restricted" Pod Security level rejects a pod unless every container has these settings. */
-const RESTRICTED: V1SecurityContext = {
-  allowPrivilegeEscalation: false,
-  capabilities: { drop: ["ALL"] },
-};
+const RESTRICTED: V1SecurityContext = { allowPrivilegeEscalation: false, capabilities: { drop: ["ALL"] } };
 
 const applyRestrictedDefaults = (container: V1Container): V1Container => ({
   ...container,

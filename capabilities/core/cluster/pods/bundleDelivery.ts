@@ -48,9 +48,7 @@ interface BundleDelivery {
   /** Replaces the Porpoise image. */
   readonly image?: string;
   readonly command: string[];
-  /** The init containers. */
   readonly initContainers: V1Container[];
-  /** The volumes that hold the bundle. */
   readonly bundleVolumes: readonly PodVolumes[];
 }
 

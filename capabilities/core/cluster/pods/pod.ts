@@ -95,7 +95,6 @@ export interface PodTemplateDefinition {
   /** Each field replaces the one that is inherited from the cluster. */
   readonly options?: UserPodOptions;
   readonly container: BundleContainerDefinition | ThirdPartyContainerDefinition;
-  /** Additional containers. */
   readonly sidecars?: readonly (BundleContainerDefinition | ThirdPartyContainerDefinition)[];
 }
 

@@ -39,7 +39,6 @@ export interface PendingPodResize {
   readonly desired: V1ResourceRequirements;
   /** The pod's spec already requests the new size. */
   readonly isRequested: boolean;
-  /** The pod's resize condition. */
   readonly condition: { readonly reason: string; readonly message: string } | undefined;
   readonly record: PodResizeRecord | undefined;
   readonly original: ContainerResources;
@@ -56,7 +55,6 @@ export interface PodResizeState {
 interface ResizeInput {
   readonly pod: Pod | undefined;
   readonly statefulSet: StatefulSet | undefined;
-  /** The desired revision. */
   readonly revision: string;
   readonly desiredResources: V1ResourceRequirements;
   /** Computes the revision that the spec would have with these resources. */
@@ -97,7 +95,6 @@ export function evaluatePodResize(input: ResizeInput): PodResizeState {
 
 interface ObservedPod {
   readonly pod: Pod;
-  /** The revision that the pod was created with. */
   readonly originalRevision: string;
   readonly resizeRecord: PodResizeRecord | undefined;
 }

@@ -33,7 +33,6 @@ export interface HaproxyEnvironment {
   readonly listen: readonly string[];
   /** The address of the ports that only MySQL Router uses. Defaults to 127.0.0.1. */
   readonly loopback?: string;
-  /** The directory for Unix sockets. */
   readonly runDirectory: string;
 }
 

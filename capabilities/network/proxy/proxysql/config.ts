@@ -19,9 +19,7 @@ const CREDENTIALS_FILE = "credentials.cnf";
 const INTERFACES_FILE = "interfaces.cnf";
 
 export interface ProxysqlEnvironment {
-  /** The directory for Unix sockets. */
   readonly runDirectory: string;
-  /** ProxySQL's data directory. */
   readonly dataDirectory: string;
   /** The MySQL version reported to clients. */
   readonly version: string;

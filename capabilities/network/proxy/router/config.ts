@@ -116,7 +116,6 @@ export interface RouterStartOptions extends Pick<RouterEnvironment, "runDirector
   readonly configFile: string;
   /** The listen address, as a shell expression. */
   readonly listen: string;
-  /** The address of the metadata server. */
   readonly metadataAddress: string;
 }
 
