@@ -81,7 +81,6 @@ export const ANNOTATION = {
    */
   certificate: "porpoise.dev/certificate",
   certificateExpiry: "porpoise.dev/certificate-ends",
-  certificateEnds: "porpoise.dev/certificate-ends",
   /** On `<c>-tls`: when the certificate or its CA bundle last changed (RFC 3339). */
   changed: "porpoise.dev/changed",
   /** On objects that the controller applies: a hash of the last applied content. */
@@ -105,7 +104,6 @@ export const ANNOTATION = {
    * finishes.
    */
   populateFrom: "porpoise.dev/fill-from",
-  fillFrom: "porpoise.dev/fill-from",
   /**
    * On a data volume's claim: the file system size in bytes when expansion was last requested. No further
    * expansion is requested until the file system has grown.
@@ -117,14 +115,12 @@ export const ANNOTATION = {
   specSize: "porpoise.dev/spec-size",
   /** On a pod: the volumes that the node still has to expand, with their target sizes. */
   pendingExpansion: "porpoise.dev/grows",
-  grows: "porpoise.dev/grows",
   /** On a MySQLCluster: the fenced instances and who fenced them (fences.ts). */
   fenced: "porpoise.dev/fenced",
   /** On a MySQLCluster that was replaced by a forced promotion, until it has rejoined (deposed.ts). */
   deposed: "porpoise.dev/deposed",
   /** On a MySQLCluster promoted by force: the ID of the cluster that it replaced, and the epoch. */
   forcedPromotion: "porpoise.dev/took-over",
-  tookOver: "porpoise.dev/took-over",
   /** On a MySQLCluster with replicaOf: the lowest epoch in which it may be the writer, or "unknown". */
   writerEpoch: "porpoise.dev/writer-epoch",
   /**
@@ -140,15 +136,12 @@ export const ANNOTATION = {
   ephemeralStorageChanged: "porpoise.dev/ephemeral-storage-changed",
   /** On a MySQLCluster with scheduled hours: whether the last scheduled action was a start or a stop. */
   scheduledState: "porpoise.dev/hours",
-  hours: "porpoise.dev/hours",
   /**
    * On a MySQLCluster: its MySQL image repository, if neither the spec nor the installation specifies one.
    */
   mysqlRepository: "porpoise.dev/mysql-image",
-  engine: "porpoise.dev/mysql-image",
   /** On a MySQLCluster: the image that it has adopted from a catalog or a release (api/mysql/catalog.ts). */
   adoptedImage: "porpoise.dev/taken-image",
-  takenImage: "porpoise.dev/taken-image",
   /** On a MySQLCluster: the MySQL series for which the upgrade check has passed, or is waived. */
   upgradeChecked: "porpoise.dev/upgrade-checked",
   /** On a MySQLCluster: the image catalog that it uses, as "namespace/name". */

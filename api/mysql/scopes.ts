@@ -13,8 +13,6 @@ export interface GrantScope {
   readonly text: string;
 }
 
-export { quoteIdentifier };
-
 /**
  * MySQL treats the name in a database-level grant as a pattern. A user who writes shop_eu.* means exactly
  * that database, so underscores are escaped, while % remains a wildcard.

@@ -13,12 +13,10 @@ export const PROXY_PORTS = {
   /** As `write`; each connection begins with the PROXY protocol. */
   announced: 3309,
   sidecar: 8404,
-  guide: 8404,
   /** The proxy's own /metrics and /healthz. */
   metrics: 8405,
   /** The loopback port on which the sidecar answers MySQL Router's metadata queries. */
   routerMetadata: 8406,
-  asked: 8406,
   /** As `write` and `read`, on loopback. MySQL Router uses these, so it takes no connections from clients. */
   routerWrite: 8407,
   routerRead: 8408,

@@ -4,7 +4,6 @@ import { buildMemberPodTemplate } from "../../capabilities/scaling/instances/pod
 import { resolveClusterForGroup } from "../../capabilities/core/cluster/cluster";
 import { buildSampleCluster, SAMPLE_CONTROLLER_SETTINGS } from "../../test/kit/controller/fakes";
 import { listDeclaredMembers } from "../../api/kinds/members";
-import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { validateContainersAndVolumes } from "./containers";
 import {
   RESERVED_CONTAINER_NAMES,
@@ -15,7 +14,6 @@ import { validatePodSettings } from "./pod";
 import { runRule } from "../../test/samples/webhookCluster";
 
 /** The schema declares only some fields of Kubernetes objects, but users may write any of them. */
-const spec = (written: object): MySQLClusterSpec => written;
 const validate = (next: object, previous?: object): string[] =>
   [validateContainersAndVolumes, validatePodSettings].flatMap((rule) => runRule(rule, next, previous));
 
