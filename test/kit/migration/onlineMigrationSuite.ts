@@ -134,10 +134,10 @@ export function defineOnlineMigrationTests(origin: string): void {
   async function waitForCatchUp(): Promise<void> {
     const hasAll = async (): Promise<boolean> => {
       // Query on every attempt: without GTIDs, a newly started link cannot number the transactions yet.
-      const { outside: there } = await sendSiteRequest({ do: "ask", check: false });
+      const { outside: source } = await sendSiteRequest({ do: "ask", check: false });
       const { status, missing } = await sendSiteRequest({
         do: "await",
-        gtids: there?.gtids ?? "",
+        gtids: source?.gtids ?? "",
         forMs: 2_000,
       });
       if (status.isCurrent !== true || missing > 0) throw new Error(JSON.stringify({ status, missing }));

@@ -20,7 +20,7 @@ export interface AlertIncident {
   /** Defaults to 30. */
   readonly sampleSeconds?: number;
   /** Restricts the incident to the shared rules file or to the cluster's own PrometheusRule. */
-  readonly ruleSource?: "shared" | "own";
+  readonly ruleSource?: "shared" | "perCluster";
 }
 
 const FALLS = "1x9 0x#";
@@ -89,7 +89,7 @@ export const ALERT_INCIDENTS: Readonly<Record<string, AlertIncident>> = {
   },
   "every series of a cluster disappears": {
     series: disappear(/shop/),
-    ruleSource: "own",
+    ruleSource: "perCluster",
     expectedAlerts: ["NobodyWrites", "NoMetrics"],
   },
   "only the exporter is lost": { series: disappear(/instance=/), expectedAlerts: ["NoMetrics"] },

@@ -27,8 +27,8 @@ const HOUR_MS = 3_600_000;
 
 interface Counts {
   readonly logins: number;
-  readonly refused: number;
-  readonly others: number;
+  readonly rejectedLogins: number;
+  readonly otherErrors: number;
 }
 
 let cluster: LoopbackCluster;
@@ -56,7 +56,7 @@ function start(name: string, command: readonly string[], env: Readonly<Record<st
     env: { PATH: process.env["PATH"], ...env },
     stdio: ["ignore", "pipe", "inherit"],
   });
-  const application = { child, counts: { logins: 0, refused: 0, others: 0 } as Counts };
+  const application = { child, counts: { logins: 0, rejectedLogins: 0, otherErrors: 0 } as Counts };
   applications.set(name, application);
   child.stdout.setEncoding("utf8").on("data", (text: string) => {
     const line = text.trim().split("\n").at(-1) ?? "";
@@ -152,7 +152,7 @@ test.each<{ trigger: string; rotatePassword: () => void | Promise<void> }>([
   for (const [name, { counts, child }] of applications) {
     console.log(`${name}: ${JSON.stringify(counts)}; the Secret had the new password after ${seconds} s`);
     expect(child.exitCode).toBeNull();
-    expect(counts.refused, name).toBe(0);
+    expect(counts.rejectedLogins, name).toBe(0);
   }
 });
 

@@ -7,7 +7,7 @@ import threading
 import time
 from sqlalchemy import create_engine, event, text
 
-counts = {"logins": 0, "refused": 0, "others": 0}
+counts = {"logins": 0, "rejectedLogins": 0, "otherErrors": 0}
 engine = create_engine(os.environ["ADDRESS"], pool_size=4, pool_recycle=0.5)
 
 
@@ -24,7 +24,7 @@ def work():
             with engine.connect() as connection:
                 connection.execute(text("DO 1"))
         except Exception as error:  # Each library has its own exception types.
-            counts["refused" if "(1045," in str(error) else "others"] += 1
+            counts["rejectedLogins" if "(1045," in str(error) else "otherErrors"] += 1
         time.sleep(0.1)
 
 

@@ -32,7 +32,7 @@ const HEALTHY_NEIGHBOURS = Object.fromEntries(
 );
 
 describe.each([
-  ["the cluster's own rules", "own", {}],
+  ["the cluster's own rules", "perCluster", {}],
   ["the shared rules", "shared", {}],
   ["the shared rules with an external cluster label", "shared", { cluster: "eu-1" }],
   ["the rules for Thanos", "thanos", { cluster: "eu-1" }],
@@ -40,7 +40,10 @@ describe.each([
   const isThanos = kind === "thanos";
   const groups = isThanos
     ? buildThanosRuleGroups()
-    : [...buildClusterRuleGroups(kind === "own" ? SCOPE : undefined), ...buildInstallationRuleGroups()];
+    : [
+        ...buildClusterRuleGroups(kind === "perCluster" ? SCOPE : undefined),
+        ...buildInstallationRuleGroups(),
+      ];
   const relabel = (text: string): string => (isThanos ? overwriteClusterLabel(text, "eu-1", "shop") : text);
 
   /** Remote write adds an external label to each series that lacks it. */
@@ -83,7 +86,7 @@ describe.each([
 
   test.each(
     Object.entries(ALERT_INCIDENTS).filter(
-      ([, { ruleSource }]) => ruleSource !== (kind === "own" ? "shared" : "own"),
+      ([, { ruleSource }]) => ruleSource !== (kind === "perCluster" ? "shared" : "perCluster"),
     ),
   )("raise exactly the expected alerts: %s", (_title, incident) => {
     const { expectedAlerts, durationMinutes = 20 } = incident;
