@@ -11,7 +11,6 @@ import { loadImageArchive } from "../../sandbox/images";
 import { DEBIAN_LIBRARY_DIRECTORY, type DebianPackageSet } from "./debian";
 
 export interface StandInImageSpec {
-  /** The image name. */
   readonly name: string;
   readonly packages: DebianPackageSet;
   /** The official image's user. */

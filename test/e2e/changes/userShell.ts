@@ -26,7 +26,6 @@ function installClientTools(directory: string): string {
 interface Terminal {
   /** kubectl's default namespace. The manual's commands do not specify one. */
   readonly namespace: string;
-  /** The working directory. */
   readonly directory: string;
 }
 

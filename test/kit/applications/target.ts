@@ -27,7 +27,6 @@ export type ApplicationFault = (typeof APPLICATION_FAULTS)[number] | typeof CRED
 
 export interface ApplicationTestCluster {
   readonly login: ApplicationLogin;
-  /** The address that the applications listen on. */
   readonly listenAddress: string;
   /** Wraps a command so that it runs where the Service is reachable. */
   readonly wrapCommand: (command: readonly string[]) => string[];

@@ -24,7 +24,6 @@ import { startBackupJobProcess, type BackupJobProcess } from "./backupJob";
 export interface ArchiverProcessOptions extends Partial<ArchiverConfig> {
   /** The archiver's working directory. */
   readonly directory: string;
-  /** The parent of the `store` directory. */
   readonly storeParentDirectory: string;
   readonly clusterId: string;
   readonly port: number;

@@ -3,6 +3,7 @@
  * has broken dump imports: rows that look like a dump, old storage engines, zero dates, an ID of 0 and
  * definers that do not exist on the target.
  */
+import type { Connection } from "mysql2/promise";
 import { join } from "node:path";
 
 /** The output of `record.ts`, with one subdirectory per server. */
@@ -146,3 +147,17 @@ export const SERVER_SPECIFIC_STATEMENTS = {
     "INSERT INTO sorted VALUES ('Ärger', 'x')",
   ],
 } as const satisfies Record<string, readonly FixtureStatement[]>;
+
+/**
+ * Creates the shop database on a server that makes all tables InnoDB, and which therefore rejects MyISAM's
+ * ROW_FORMAT=FIXED. `adapt` changes the statements that have no parameters.
+ */
+export async function createShopFixture(
+  connection: Connection,
+  adapt = (sql: string): string => sql,
+): Promise<void> {
+  for (const statement of SHOP_FIXTURE_STATEMENTS)
+    if (typeof statement === "string")
+      await connection.query(adapt(statement.replace("ROW_FORMAT=FIXED", "")));
+    else await connection.query(statement[0], [...statement[1]]);
+}

@@ -18,12 +18,12 @@ import { openConnection, queryOnNewConnection } from "../process/query";
 import { SMALL_MYSQLD_OPTIONS } from "../process/options";
 import { prepareMysqlPackage } from "../process/mysqlPackage";
 import { copyDataDirectoryTemplate } from "../process/template";
+import { CHECKOUT_ROOT } from "../../../scripts/lib/directories";
 
 /** Long fencing timeouts, so that a slow machine does not get mysqld killed. */
 export const LONG_FENCE_TIMEOUTS = { fenceTimeoutMs: 20_000, readOnlyTimeoutMs: 20_000 };
 /** Long enough for mysqld to start on a busy machine. */
 export const MYSQLD_BOOT_TIMEOUT_MS = 120_000;
-const REPOSITORY = join(__dirname, "../../..");
 export const LAB_CLUSTER_ID = "c1c1c1c1-0000-4000-8000-000000000001";
 export const LAB_SECRETS = {
   system: { username: "porpoise", password: "system'pw" },
@@ -197,10 +197,10 @@ export class LabMember {
       PORPOISE_SHUTDOWN_LIMIT_MS: "500",
       PORPOISE_HOLDER: "off",
     };
-    const main = join(REPOSITORY, "agent/supervisor/main.ts");
+    const main = join(CHECKOUT_ROOT, "agent/supervisor/main.ts");
     const child = spawn(process.execPath, ["--import", "tsx", main], {
       env,
-      cwd: REPOSITORY,
+      cwd: CHECKOUT_ROOT,
       stdio: ["ignore", "pipe", "pipe"],
     });
     for (const stream of [child.stdout, child.stderr])

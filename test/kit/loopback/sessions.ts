@@ -2,6 +2,7 @@
 import type { Connection } from "mysql2/promise";
 import { TEST_MYSQL_ACCOUNTS, type LoopbackInstance } from "../process/cluster";
 import { queryOnNewConnection } from "../process/query";
+import { waitUntil } from "../waits";
 import { getAgentLogin } from "../process/podSetup";
 
 export function queryAsRoot(
@@ -23,6 +24,10 @@ export const runAsApplication = async (
   instance: LoopbackInstance,
   ...statements: readonly string[]
 ): Promise<void> => runAndClose(await instance.connect(), statements);
+
+/** The first primary creates the application's account shortly after it becomes writable. */
+export const waitForApplicationAccount = (primary: LoopbackInstance): Promise<void> =>
+  waitUntil("the application's account", () => runAsApplication(primary).then(() => true));
 
 /** Closes the connection even if a statement fails. */
 export async function runAndClose(connection: Connection, statements: readonly string[]): Promise<void> {

@@ -25,9 +25,7 @@ interface ExternalTestServerOptions {
   readonly port: number;
   /** Defaults to true. */
   readonly tls?: boolean;
-  /** Additional server options. */
   readonly options?: readonly string[];
-  /** Additional environment variables. */
   readonly env?: Readonly<Record<string, string>>;
 }
 

@@ -61,7 +61,6 @@ export interface PrometheusOptions {
   readonly intervalSeconds: number;
   /** Defaults to the rules for all clusters and for the controller. */
   readonly rules?: readonly PrometheusRuleGroup[];
-  /** The address of an Alertmanager. */
   readonly alertmanagerAddress?: string;
   readonly externalLabels?: Readonly<Record<string, string>>;
 }

@@ -13,8 +13,8 @@ import { compileHolderLibrary, readGccVersion, hashHolderSource } from "../../..
 import { readHostProcess } from "../../../sandbox/processes";
 import { isProcessStopped, waitUntilStopped } from "../../kit/faults/freeze";
 import { sleep, waitUntil } from "../../kit/waits";
+import { CHECKOUT_ROOT } from "../../../scripts/lib/directories";
 
-const REPOSITORY = join(__dirname, "../../..");
 let directory: string;
 let supervisor: ChildProcess;
 let output = "";
@@ -43,8 +43,8 @@ async function start(agent: string, env: Record<string, string> = {}): Promise<v
     PORPOISE_HOLDER: "off",
     ...env,
   };
-  const main = join(REPOSITORY, "agent/supervisor/main.ts");
-  supervisor = spawn(process.execPath, ["--import", "tsx", main], { env: all, cwd: REPOSITORY });
+  const main = join(CHECKOUT_ROOT, "agent/supervisor/main.ts");
+  supervisor = spawn(process.execPath, ["--import", "tsx", main], { env: all, cwd: CHECKOUT_ROOT });
   for (const stream of [supervisor.stdout, supervisor.stderr])
     stream?.setEncoding("utf8").on("data", (text: string) => (output += text));
   await waitUntil("the supervisor", () => output.includes("agent started"));
@@ -256,7 +256,9 @@ test("the shipped memory holder library matches its source", async () => {
   expect(hashHolderSource(), "run scripts/images/holder.ts").toBe(compiled.source);
   // A different compiler version produces different bytes.
   if ((await readGccVersion()) !== compiled.gcc) return;
-  expect((await compileHolderLibrary(REPOSITORY, directory)).toString("base64")).toBe(compiled.libraries.x64);
+  expect((await compileHolderLibrary(CHECKOUT_ROOT, directory)).toString("base64")).toBe(
+    compiled.libraries.x64,
+  );
 });
 
 /** Lists the processes that hold a mysqld's memory (agent/supervisor/holder.c). */

@@ -21,8 +21,8 @@ import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../../..
 import { waitUntil } from "../../../kit/waits";
 import { buildTestUser } from "../../../kit/desiredUser";
 import { startRelaxedCluster } from "../../../kit/loopback/steps";
+import { CHECKOUT_ROOT } from "../../../../scripts/lib/directories";
 
-const ROOT = join(__dirname, "../../../..");
 const PACKAGES = ["php-cli", "php-mysql", "python3-pymysql", "python3-sqlalchemy"];
 /** Contains every kind of character that could break a connection string. */
 const PASSWORD = "p@ss:w/o?r&d %41#'\"+é=";
@@ -111,15 +111,15 @@ async function runWithServiceName(command: readonly string[], root?: string): Pr
     root === undefined
       ? ["unshare", "--mount", "sh", "-c", known, hosts, ...command]
       : ["chroot", root, ...command];
-  const { stdout } = await promisify(execFile)(program, args, { env, cwd: ROOT, timeout: 300_000 });
+  const { stdout } = await promisify(execFile)(program, args, { env, cwd: CHECKOUT_ROOT, timeout: 300_000 });
   return stdout.trim();
 }
 
 const EXPECTED = `${USER.name}@% app`;
 
 test.each(["uri", "node_url"])("Node.js connects with the Secret's %s", async (address) => {
-  const file = join(ROOT, "out", "declared-login.cjs"); // Below the checkout, where mysql2 is found.
-  mkdirSync(join(ROOT, "out"), { recursive: true });
+  const file = join(CHECKOUT_ROOT, "out", "declared-login.cjs"); // Below the checkout, where mysql2 is found.
+  mkdirSync(join(CHECKOUT_ROOT, "out"), { recursive: true });
   const code = `require("mysql2/promise").createConnection(process.env.${address}).then(async (c) => {
     const [rows] = await c.query({ sql: ${JSON.stringify(SELECT_IDENTITY)}, rowsAsArray: true });
     const [[{ Value: cipher }]] = await c.query("SHOW STATUS LIKE 'Ssl_cipher'");

@@ -10,9 +10,9 @@ import { expect, test } from "vitest";
 import { RECORDED_DUMPS_DIRECTORY } from "../../../kit/dumps/shop";
 import { runDocumentedDumpCommands } from "../../../kit/dumps/terminal";
 import { readDocCommands } from "../../../samples/docCommands";
-import { connectAsApplication, type LoopbackInstance } from "../../../kit/process/cluster";
 import { waitUntil } from "../../../kit/waits";
 import { crashPrimary, initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
+import { waitForApplicationAccount } from "../../../kit/loopback/sessions";
 
 /**
  * The command from docs/dumps.md, without its filter and with the --force flag that the page warns against.
@@ -23,11 +23,6 @@ const forcedImport = readDocCommands("root", "dumps.md")
   .replace("exec mysql", "exec mysql --force")
   .concat(" || :");
 
-const canLogIn = async (primary: LoopbackInstance): Promise<boolean> => {
-  (await connectAsApplication(primary.host)).destroy();
-  return true;
-};
-
 test.each(["mysql-5.7", "mysql-9.7", "mariadb-11.8"])(
   "a cluster recovers after a %s dump overwrites its accounts",
   async (name) => {
@@ -35,7 +30,7 @@ test.each(["mysql-5.7", "mysql-9.7", "mariadb-11.8"])(
     const directory = await mkdtemp(join(tmpdir(), "replaced-"));
     try {
       const primary = await initialiseCluster(cluster);
-      await waitUntil("the application's account", () => canLogIn(primary));
+      await waitForApplicationAccount(primary);
       await copyFile(join(RECORDED_DUMPS_DIRECTORY, name, "all.sql"), join(directory, "all.sql.gz"));
       await runDocumentedDumpCommands(cluster, directory, [forcedImport]);
       const own =
@@ -43,7 +38,7 @@ test.each(["mysql-5.7", "mysql-9.7", "mariadb-11.8"])(
       expect(await primary.sql(own).catch(() => [])).toEqual([]);
       await crashPrimary(cluster, primary, 180_000);
       expect(await primary.sql(own)).toEqual([{ name: "porpoise" }, { name: "porpoise_repl" }]);
-      await waitUntil("the application's account again", () => canLogIn(primary));
+      await waitForApplicationAccount(primary);
       // The imported root account had every privilege.
       const root = "SELECT super_priv super FROM mysql.user WHERE user = 'root'";
       await waitUntil("root", async () => JSON.stringify(await primary.sql(root)) === '[{"super":"N"}]');
@@ -64,7 +59,7 @@ test.each(["mysql-5.7", "mysql-9.7", "mariadb-11.8"])(
     const directory = await mkdtemp(join(tmpdir(), "replaced-"));
     try {
       const primary = await initialiseCluster(cluster);
-      await waitUntil("the application's account", () => canLogIn(primary));
+      await waitForApplicationAccount(primary);
       await primary.sql("CREATE TABLE app.kept AS SELECT 'before' text");
       await copyFile(join(RECORDED_DUMPS_DIRECTORY, name, "all.sql"), join(directory, "all.sql.gz"));
       await runDocumentedDumpCommands(cluster, directory, [forcedImport]);
@@ -81,7 +76,7 @@ test.each(["mysql-5.7", "mysql-9.7", "mariadb-11.8"])(
         await crashPrimary(cluster, leader, 180_000);
       }
       const last = await cluster.waitForPrimary();
-      await waitUntil("the application's account again", () => canLogIn(last));
+      await waitForApplicationAccount(last);
       expect(await last.sql(LOADED)).toEqual(tables);
       expect(await last.sql("SELECT text FROM app.kept")).toEqual([{ text: "before" }]);
     } finally {

@@ -22,7 +22,7 @@ import {
   BIT_EXACT_VALUES_SQL,
   type DatabaseContents,
 } from "../../../kit/dumps/contents";
-import { SHOP_FIXTURE_STATEMENTS } from "../../../kit/dumps/shop";
+import { createShopFixture } from "../../../kit/dumps/shop";
 import { waitForCatchUp, queryExecutedGtidText } from "../../../kit/process/checksums";
 import { declareRestoreAccount } from "../../../kit/backup/restoreLogin";
 import { createWriterTable } from "../../../kit/clients/loopbackWriters";
@@ -90,13 +90,7 @@ beforeAll(async () => {
   await createWriterTable(cluster);
   service = await openPrimaryService(cluster);
   login = await declareRestoreAccount(cluster, service.port);
-  const shop = SHOP_FIXTURE_STATEMENTS.map((each) =>
-    typeof each === "string" ? each.replace("ROW_FORMAT=FIXED", "") : each,
-  );
-  await admin(await waitForPrimary(), async (connection) => {
-    for (const each of shop)
-      await (typeof each === "string" ? connection.query(each) : connection.query(...each));
-  });
+  await admin(await waitForPrimary(), createShopFixture);
   await run(
     ...BIT_EXACT_VALUES_SQL,
     "CREATE DATABASE stock DEFAULT CHARACTER SET latin1",

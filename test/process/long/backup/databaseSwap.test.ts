@@ -14,7 +14,7 @@ import { renameDatabasesForStaging } from "../../../../workloads/databaseRestore
 import type { SqlQueryFunction, SqlResultRow } from "../../../../workloads/job/mysqld";
 import { readDatabaseContents, type DatabaseContents } from "../../../kit/dumps/contents";
 import { buildMysqlServerCommands, DumpSourceServer } from "../../../kit/dumps/servers";
-import { SHOP_FIXTURE_STATEMENTS } from "../../../kit/dumps/shop";
+import { createShopFixture } from "../../../kit/dumps/shop";
 
 const ID = "aaaaaaaa";
 const NAMES = ["shop", "stock"];
@@ -57,17 +57,11 @@ const readContents = (): Promise<DatabaseContents[]> =>
 
 /** Creates databases with nested views, triggers, events and a cross-database foreign key. */
 async function createDatabases(): Promise<void> {
-  await inSession(async (_, connection) => {
-    for (const each of SHOP_FIXTURE_STATEMENTS)
-      await (typeof each === "string"
-        ? connection.query(
-            each
-              .replace("CREATE USER", "CREATE USER IF NOT EXISTS")
-              .replace("ROW_FORMAT=FIXED", "")
-              .replace(/ENGINE=(MyISAM|MEMORY)/, "ENGINE=InnoDB"),
-          )
-        : connection.query(...each));
-  });
+  const adapt = (sql: string): string =>
+    sql
+      .replace("CREATE USER", "CREATE USER IF NOT EXISTS")
+      .replace(/ENGINE=(MyISAM|MEMORY)/, "ENGINE=InnoDB");
+  await inSession((_, connection) => createShopFixture(connection, adapt));
   await run(
     "CREATE DATABASE stock DEFAULT CHARACTER SET latin1",
     "CREATE TABLE stock.reserved (customer INT UNSIGNED PRIMARY KEY, CONSTRAINT whose FOREIGN KEY (customer) REFERENCES shop.customers (id))",

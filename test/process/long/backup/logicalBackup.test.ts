@@ -31,7 +31,7 @@ import {
   type DatabaseContents,
 } from "../../../kit/dumps/contents";
 import { buildMysqlServerCommands, DumpSourceServer } from "../../../kit/dumps/servers";
-import { SHOP_FIXTURE_STATEMENTS } from "../../../kit/dumps/shop";
+import { createShopFixture } from "../../../kit/dumps/shop";
 import { readDocCommands } from "../../../samples/docCommands";
 import { initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
 import { expectJobFailure, expectJobSuccess } from "../../../kit/backup/jobAssertions";
@@ -66,12 +66,7 @@ beforeAll(async () => {
     return true;
   });
   const admin = await primary.connectAsAgent();
-  // ROW_FORMAT=FIXED is specific to MyISAM, and the cluster creates all tables as InnoDB.
-  const shop = SHOP_FIXTURE_STATEMENTS.map((each) =>
-    typeof each === "string" ? each.replace("ROW_FORMAT=FIXED", "") : each,
-  );
-  for (const statement of shop)
-    await (typeof statement === "string" ? admin.query(statement) : admin.query(...statement));
+  await createShopFixture(admin);
   for (const statement of [
     ...BIT_EXACT_VALUES_SQL,
     // This database is loaded before the database that its view depends on.

@@ -36,8 +36,8 @@ import {
   createTextStream,
   readStoredText,
 } from "../../../samples/storeContract";
+import { CHECKOUT_ROOT } from "../../../../scripts/lib/directories";
 
-const ROOT = join(__dirname, "../../../..");
 const MIB = 1024 * 1024;
 const LARGE = 70 * MIB;
 /** The servers are built from source once per machine. */
@@ -50,7 +50,7 @@ const uploadProgram = join(home, "put.js");
 
 beforeAll(async () => {
   for (const [name, value] of Object.entries(DISABLE_CLOUD_METADATA_ENV)) vi.stubEnv(name, value);
-  await bundleEntryPoint(ROOT, "test/kit/stores/put.main.ts", uploadProgram);
+  await bundleEntryPoint(CHECKOUT_ROOT, "test/kit/stores/put.main.ts", uploadProgram);
 });
 afterAll(() => {
   vi.unstubAllEnvs();

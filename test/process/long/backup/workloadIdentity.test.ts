@@ -12,8 +12,8 @@ import { bundlePodPrograms, bundleEntryPoint } from "../../../../scripts/images/
 import { POD_NODEJS_BINARY } from "../../../../scripts/images/node";
 import { createTestCa } from "../../../kit/certificates";
 import type { CloudIdentityScenario } from "../../../kit/stores/identities.main";
+import { CHECKOUT_ROOT } from "../../../../scripts/lib/directories";
 
-const ROOT = join(__dirname, "../../../..");
 const folder = mkdtempSync(join(tmpdir(), "identities-"));
 const at = (name: string): string => join(folder, name);
 const TOKEN = at("token");
@@ -48,7 +48,7 @@ const WORKLOAD = {
 
 beforeAll(async () => {
   await bundlePodPrograms();
-  await bundleEntryPoint(ROOT, "test/kit/stores/identities.main.ts", at("played.js"));
+  await bundleEntryPoint(CHECKOUT_ROOT, "test/kit/stores/identities.main.ts", at("played.js"));
   const authority = await createTestCa("a cloud");
   const { certificate, key } = await authority.issue(["127.0.0.1"], ["127.0.0.1"]);
   const files = { "ca.crt": authority.certificate, "tls.crt": certificate, "tls.key": key };
@@ -63,7 +63,7 @@ function listBackups(cases: CloudIdentityScenario["cases"]): unknown[] {
   const scenario: CloudIdentityScenario = {
     folder,
     cases,
-    program: join(ROOT, "dist/agent/backup.js"),
+    program: join(CHECKOUT_ROOT, "dist/agent/backup.js"),
     tls: { key: at("tls.key"), cert: at("tls.crt") },
   };
   writeFileSync(at("played.json"), JSON.stringify(scenario));

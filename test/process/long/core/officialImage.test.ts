@@ -20,8 +20,8 @@ import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { NO_DATA_LOSS, runFaultUnderWrites, checkDataIntegrity } from "../../../kit/clients/loopbackWriters";
 import { unpackImageRoot } from "../../../../scripts/images/cache";
 import { initialiseForWriters } from "../../../kit/loopback/steps";
+import { CHECKOUT_ROOT } from "../../../../scripts/lib/directories";
 
-const REPOSITORY = join(__dirname, "../../../..");
 let image = "";
 let cluster: LoopbackCluster;
 let archive: ArchiverProcess | undefined;
@@ -44,7 +44,7 @@ function run(command: string, config: object): Promise<BackupJobExit> {
   const commandPrefix = buildImageChrootCommand(image, [
     cluster.directory,
     dirname(POD_NODE_BINARY),
-    join(REPOSITORY, "dist/agent"),
+    join(CHECKOUT_ROOT, "dist/agent"),
   ]);
   return startBackupJobProcess(
     cluster.directory,

@@ -17,11 +17,11 @@ import { MYDUMPER_RECORDING_NAME, RECORDED_DUMPS_DIRECTORY } from "../../../kit/
 import { runDocumentedDumpCommands } from "../../../kit/dumps/terminal";
 import { readDocCommands } from "../../../samples/docCommands";
 import { readStableChecksums } from "../../../kit/process/checksums";
-import { LoopbackCluster, connectAsApplication, type LoopbackInstance } from "../../../kit/process/cluster";
-import { waitUntil } from "../../../kit/waits";
+import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
 import { openConnection } from "../../../kit/process/query";
 import { getAgentLogin } from "../../../kit/process/podSetup";
+import { waitForApplicationAccount } from "../../../kit/loopback/sessions";
 
 let cluster: LoopbackCluster;
 let primary: LoopbackInstance;
@@ -31,10 +31,7 @@ beforeAll(async () => {
   const members = Number(process.env["MEMBERS"] ?? 3);
   cluster = await startRelaxedCluster({ subnet: 43, members });
   primary = await initialiseCluster(cluster);
-  await waitUntil("the application's account", async () => {
-    (await connectAsApplication(primary.host)).destroy();
-    return true;
-  });
+  await waitForApplicationAccount(primary);
   directory = await mkdtemp(join(tmpdir(), "import-"));
 });
 afterAll(async () => {

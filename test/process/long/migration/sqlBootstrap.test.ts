@@ -19,7 +19,6 @@ import {
 } from "../../../kit/backup/backupJob";
 import { TEST_MYSQL_ACCOUNTS, connectAsApplication } from "../../../kit/process/cluster";
 import { prepareMysqlPackage, TESTED_SERIES_FEATURES } from "../../../kit/process/mysqlPackage";
-import { waitUntil } from "../../../kit/waits";
 import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
 import { readDatabaseContents, type DatabaseContents } from "../../../kit/dumps/contents";
 import { LAYOUT_NOTES, LAYOUT_TOOLS, readLayoutDump } from "../../../dumps/layouts";
@@ -27,6 +26,7 @@ import { RECORDED_DUMPS_DIRECTORY } from "../../../kit/dumps/shop";
 import { startRelaxedCluster } from "../../../kit/loopback/steps";
 import { openConnection } from "../../../kit/process/query";
 import { getAgentLogin } from "../../../kit/process/podSetup";
+import { waitForApplicationAccount } from "../../../kit/loopback/sessions";
 
 let directory: string;
 let clients: InitJobConfig["clients"];
@@ -105,10 +105,7 @@ test("loads SQL files in every supported encoding and makes the application thei
   const cluster = await startRelaxedCluster({ subnet: 82, members: 1, restoredVolume: data() });
   try {
     const primary = await cluster.waitForPrimary({ limitMs: 300_000 });
-    await waitUntil("the application's account", async () => {
-      (await connectAsApplication(primary.host)).destroy();
-      return true;
-    });
+    await waitForApplicationAccount(primary);
     const app = await connectAsApplication(primary.host);
     for (const encoding of Object.keys(encodings))
       expect((await app.query(`SELECT a FROM ${encoding}`))[0]).toEqual([{ a: "zwölf" }]);
