@@ -1,7 +1,7 @@
 /** Emulates kube-proxy's iptables mode inside the harness's network namespace. */
 import { readEndpointSliceFile } from "../../../agent/routing/publish";
-import { runHostCommand } from "../../kit/faults/command";
 import { sleep } from "../../kit/waits";
+import { runHostCommand } from "../../../scripts/lib/run";
 
 /** Unused addresses on the harness's bridge. */
 export const SERVICE_IPS = { primary: "10.97.0.251", replicas: "10.97.0.252" };

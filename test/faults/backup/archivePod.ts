@@ -15,8 +15,6 @@ export class ArchivePod {
   private shouldRun = true;
   private readonly runLoop: Promise<void>;
   private readonly finishedJobs = { jobs: 0, to: "" };
-  /** How often the archiver reported each problem message. */
-  readonly problemCounts = new Map<string, number>();
 
   constructor(
     readonly pod: BackupJobPod,
@@ -29,7 +27,7 @@ export class ArchivePod {
     while (this.shouldRun) {
       const job = this.pod.start("archive", this.config);
       await job.exit;
-      this.recordFinishedJob(job);
+      this.finishedJobs.to = findLatestRestorableTime(listArchiveStates(job), this.finishedJobs.to);
       this.finishedJobs.jobs += 1;
       await sleep(RESTART_MS);
     }
@@ -54,13 +52,6 @@ export class ArchivePod {
     this.shouldRun = false;
     this.pod.signal("SIGKILL");
     await this.runLoop;
-  }
-
-  private recordFinishedJob(job: BackupJobProcess): void {
-    const states = listArchiveStates(job);
-    this.finishedJobs.to = findLatestRestorableTime(states, this.finishedJobs.to);
-    for (const { problem } of states)
-      if (problem !== undefined) this.problemCounts.set(problem, (this.problemCounts.get(problem) ?? 0) + 1);
   }
 }
 

@@ -4,7 +4,7 @@
  */
 import { writeFileSync } from "node:fs";
 import type { RandomNumberSource } from "../../kit/random";
-import type { UndoFault } from "../members/faults";
+import { type UndoFault, NO_UNDO_NEEDED } from "../members/faults";
 import type { FaultTestMember } from "../members/member";
 import { setLinkUp, setLinkDown } from "../../kit/faults/network";
 import type { BackupTestbed } from "./testbed";
@@ -27,20 +27,17 @@ interface BackupFault {
   readonly taskKinds?: readonly BackupTaskKind[];
   /** The fault is injected before the task starts. */
   readonly startsBeforeTask?: boolean;
-  /** The cluster's members need time to recover from the fault. */
-  readonly disruptsCluster?: boolean;
   /** The fault may last until the task finishes. */
   readonly mayPersist?: boolean;
   readonly inject: (context: BackupFaultContext) => Promise<UndoFault> | UndoFault;
 }
 
-const noUndo: UndoFault = () => undefined;
 const TASKS_WITH_SOURCE: readonly BackupTaskKind[] = ["backup", "archive"];
 
 const createSignalFault = (name: NodeJS.Signals): BackupFault => ({
   inject({ pod }) {
     pod.signal(name);
-    return noUndo;
+    return NO_UNDO_NEEDED;
   },
 });
 
@@ -72,56 +69,49 @@ export const BACKUP_FAULTS = {
     taskKinds: ["backup", "restore"],
     inject({ pod }) {
       pod.killMysqld();
-      return noUndo;
+      return NO_UNDO_NEEDED;
     },
   },
   "source-killed": {
     taskKinds: TASKS_WITH_SOURCE,
-    disruptsCluster: true,
     inject({ source }) {
       source.signal("mysqld", "SIGKILL");
-      return noUndo;
+      return NO_UNDO_NEEDED;
     },
   },
   "source-agent-killed": {
     taskKinds: TASKS_WITH_SOURCE,
-    disruptsCluster: true,
     inject({ source }) {
       source.signal("agent", "SIGKILL");
-      return noUndo;
+      return NO_UNDO_NEEDED;
     },
   },
   "source-pod-killed": {
     taskKinds: TASKS_WITH_SOURCE,
-    disruptsCluster: true,
     inject: ({ source }) => killPod(source),
   },
   "source-cut-off": {
     taskKinds: TASKS_WITH_SOURCE,
-    disruptsCluster: true,
     async inject({ source }) {
       await setLinkDown(source.veth);
       return () => setLinkUp(source.veth);
     },
   },
   failover: {
-    disruptsCluster: true,
     async inject({ testbed, source }) {
       return killPod((await testbed.cluster.primary()) ?? source);
     },
   },
   switchover: {
-    disruptsCluster: true,
     async inject({ testbed }) {
       const primary = await testbed.cluster.primary();
       if (primary) await testbed.cluster.requestSwitchover(primary);
-      return noUndo;
+      return NO_UNDO_NEEDED;
     },
   },
   /** A freshly cloned member, which has no older binary logs, becomes the primary. */
   "copied-member-leads": {
     taskKinds: ["archive"],
-    disruptsCluster: true,
     inject: ({ testbed }) => testbed.promoteClonedMember(),
   },
   "link-cut": {

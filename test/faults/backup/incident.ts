@@ -37,50 +37,30 @@ const ARCHIVE_TIMEOUT_MS = 300_000;
 /** How long the archiver is observed under faults. */
 const WATCHED_MS = 5_000;
 
-/** Estimates how long each task takes without faults, so that faults can start while it runs. */
-export class TaskDurationEstimator {
-  private readonly averageMs: Record<"backup" | "restore", number> = { backup: 8_000, restore: 8_000 };
-  estimateMs = (work: BackupIncidentPlan["task"]): number =>
-    work === "archive" ? WATCHED_MS : this.averageMs[work];
-  record(work: "backup" | "restore", ms: number): void {
-    this.averageMs[work] = (this.averageMs[work] + ms) / 2;
-  }
-}
-
 export async function runBackupIncident(
   testbed: BackupTestbed,
   plan: BackupIncidentPlan,
-  durations: TaskDurationEstimator,
 ): Promise<BackupIncident> {
   const from = performance.now();
-  const taskResult = await TASK_RUNNERS[plan.task](testbed, plan, durations);
+  const taskResult = await TASK_RUNNERS[plan.task](testbed, plan);
   const archive = await verifyArchive(testbed);
   const durationMs = Math.round(performance.now() - from);
   return { ...taskResult, plan, durationMs, problems: [...taskResult.problems, ...archive] };
 }
 
-const TASK_RUNNERS: Readonly<
-  Record<
-    BackupIncidentPlan["task"],
-    (
-      testbed: BackupTestbed,
-      plan: BackupIncidentPlan,
-      durations: TaskDurationEstimator,
-    ) => Promise<TaskVerdict>
-  >
-> = { backup: runBackupWithFaults, restore: runRestoreWithFaults, archive: runArchiverWithFaults };
+const TASK_RUNNERS = {
+  backup: runBackupWithFaults,
+  restore: runRestoreWithFaults,
+  archive: runArchiverWithFaults,
+};
 
-async function runBackupWithFaults(
-  testbed: BackupTestbed,
-  plan: BackupIncidentPlan,
-  durations: TaskDurationEstimator,
-): Promise<TaskVerdict> {
+async function runBackupWithFaults(testbed: BackupTestbed, plan: BackupIncidentPlan): Promise<TaskVerdict> {
   const source = await testbed.chooseSource(seeded(plan.seed));
   const config = testbed.backupConfig(source);
   const faults = new FaultInjector(
     { testbed, pod: testbed.jobPod, source },
     plan,
-    durations.estimateMs(plan.task),
+    testbed.usualDurationsMs.backup,
   );
   await faults.injectEarlyFaults();
   const jobResult = await faults.injectDuring(awaitJobResult(testbed.jobPod.start("backup", config)));
@@ -96,11 +76,8 @@ async function runBackupWithFaults(
     };
   }
   const problems = checkJobError(jobResult);
-  if (
-    extractBackupPaths(
-      (await listStoreObjects(testbed.store.directAccess, config.path)).map(({ key }) => key),
-    ).length > 0
-  )
+  const objects = await listStoreObjects(testbed.store.directAccess, config.path);
+  if (extractBackupPaths(objects.map(({ key }) => key)).length > 0)
     problems.push(`backup ${config.path} failed, but the store lists it as a backup`);
   // Delete the failed backup before taking the next one, as the controller does.
   const { store, path } = config;
@@ -109,44 +86,33 @@ async function runBackupWithFaults(
     problems.push(`failed to delete the backup: ${JSON.stringify(deletion)}`);
   return {
     ...toFailureOutcome(jobResult),
-    problems: [...problems, ...(await runBackupWithoutFaults(testbed, plan.seed, durations))],
+    problems: [...problems, ...(await runBackupWithoutFaults(testbed, plan.seed))],
   };
 }
 
 /** Takes a backup and returns the failed checks. */
-export async function runBackupWithoutFaults(
-  testbed: BackupTestbed,
-  seed: number,
-  durations: TaskDurationEstimator,
-): Promise<string[]> {
+export async function runBackupWithoutFaults(testbed: BackupTestbed, seed: number): Promise<string[]> {
   const config = testbed.backupConfig(await testbed.chooseSource(seeded(seed)));
   const from = performance.now();
   const result = await awaitJobResult(testbed.jobPod.start("backup", config));
   if (!isSuccess(result)) return [`a backup without faults failed: ${JSON.stringify(result)}`];
-  durations.record("backup", performance.now() - from);
+  testbed.recordDuration("backup", performance.now() - from);
   testbed.succeededBackups.push({ path: config.path, result, isVerified: false });
   return result.base === config.base
     ? []
     : [`a backup without faults did not use its base: ${JSON.stringify(result.fullBecause)}`];
 }
 
-async function runRestoreWithFaults(
-  testbed: BackupTestbed,
-  plan: BackupIncidentPlan,
-  durations: TaskDurationEstimator,
-): Promise<TaskVerdict> {
+async function runRestoreWithFaults(testbed: BackupTestbed, plan: BackupIncidentPlan): Promise<TaskVerdict> {
   const random = seeded(plan.seed);
   const restorePlan = await planRestore(testbed, plan.restoreTarget, random);
   const faults = new FaultInjector(
     { testbed, pod: testbed.jobPod, source: await testbed.chooseSource(random) },
     plan,
-    durations.estimateMs(plan.task),
+    testbed.usualDurationsMs.restore,
   );
   await faults.injectEarlyFaults();
-  const config = testbed.restoreConfig({
-    path: restorePlan.backup.path,
-    ...(restorePlan.target && { to: restorePlan.target }),
-  });
+  const config = testbed.restoreConfig(restorePlan.backup.path, restorePlan.target);
   const jobResult = await faults.injectDuring(awaitJobResult(testbed.jobPod.start("restore", config)));
   if (isSuccess(jobResult))
     return { outcome: "succeeded", problems: await verifyRestoredData(testbed, restorePlan, jobResult) };
@@ -155,7 +121,7 @@ async function runRestoreWithFaults(
     problems.push("the restore failed, but its volume is marked as restored");
   return {
     ...toFailureOutcome(jobResult),
-    problems: [...problems, ...(await runRestoreWithoutFaults(testbed, restorePlan, durations))],
+    problems: [...problems, ...(await runRestoreWithoutFaults(testbed, restorePlan))],
   };
 }
 
@@ -163,30 +129,18 @@ async function runRestoreWithFaults(
 export async function runRestoreWithoutFaults(
   testbed: BackupTestbed,
   restorePlan: PlannedRestore,
-  durations: TaskDurationEstimator,
 ): Promise<string[]> {
   const from = performance.now();
-  const config = testbed.restoreConfig({
-    path: restorePlan.backup.path,
-    ...(restorePlan.target && { to: restorePlan.target }),
-  });
+  const config = testbed.restoreConfig(restorePlan.backup.path, restorePlan.target);
   const result = await awaitJobResult(testbed.jobPod.start("restore", config));
   if (!isSuccess(result)) return [`a restore without faults failed: ${JSON.stringify(result)}`];
-  durations.record("restore", performance.now() - from);
+  testbed.recordDuration("restore", performance.now() - from);
   return verifyRestoredData(testbed, restorePlan, result);
 }
 
-async function runArchiverWithFaults(
-  testbed: BackupTestbed,
-  plan: BackupIncidentPlan,
-  durations: TaskDurationEstimator,
-): Promise<TaskVerdict> {
+async function runArchiverWithFaults(testbed: BackupTestbed, plan: BackupIncidentPlan): Promise<TaskVerdict> {
   const { primary } = await testbed.cluster.waitUntilHealthy(ARCHIVE_TIMEOUT_MS);
-  const faults = new FaultInjector(
-    { testbed, pod: testbed.archive.pod, source: primary },
-    plan,
-    durations.estimateMs(plan.task),
-  );
+  const faults = new FaultInjector({ testbed, pod: testbed.archive.pod, source: primary }, plan, WATCHED_MS);
   await faults.injectEarlyFaults();
   await faults.injectDuring(sleep(WATCHED_MS));
   const reason = testbed.archive.state?.problem;

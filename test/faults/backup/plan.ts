@@ -1,6 +1,6 @@
 /** Derives an incident's task, faults and timing from the run's seed and the incident number. Pure. */
 import { createSeededRandom as seeded, type RandomNumberSource } from "../../kit/random";
-import { pickRandomElement } from "../members/plan";
+import { drawSeed, pickRandomElement } from "../members/draw";
 import {
   BACKUP_FAULTS,
   getBackupFault,
@@ -72,11 +72,9 @@ function drawFault(
   );
   const fault = only ?? pickRandomElement(candidates, random);
   const { startsBeforeTask = false, mayPersist = false } = getBackupFault(fault);
-  const [at, durationMs, stays] = [
-    random(),
-    Math.round(300 + random() * 4_000),
-    random() < PERSISTENT_FAULT_PROBABILITY,
-  ];
+  const at = random();
+  const durationMs = Math.round(300 + random() * 4_000);
+  const stays = random() < PERSISTENT_FAULT_PROBABILITY;
   return {
     fault,
     startFraction: startsBeforeTask ? 0 : at,
@@ -85,5 +83,3 @@ function drawFault(
     seed: drawSeed(random),
   };
 }
-
-const drawSeed = (random: RandomNumberSource): number => Math.floor(random() * 2 ** 31);

@@ -11,7 +11,6 @@ import { saveIncidentDiagnostics } from "../members/diagnostics";
 import type { BackupFaultName } from "./faults";
 import {
   runBackupWithoutFaults,
-  TaskDurationEstimator,
   runRestoreWithoutFaults,
   runBackupIncident,
   type BackupIncident,
@@ -63,16 +62,13 @@ interface IncidentGroup {
 async function runGroup(
   shared: BackupTestbedSettings,
   settings: BackupFaultLaneSettings,
-  incidentGroup: IncidentGroup,
+  { index, storeKind, plans }: IncidentGroup,
 ): Promise<boolean> {
-  const { index, storeKind, plans } = incidentGroup;
   const testbed = await BackupTestbed.open(shared, index, storeKind);
-  const durations = new TaskDurationEstimator();
   try {
-    const problems = await runBackupWithoutFaults(testbed, settings.seed, durations);
+    const problems = await runBackupWithoutFaults(testbed, settings.seed);
     // The first restore already needs a differential backup.
-    if (shared.fullBackupEvery > 1)
-      problems.push(...(await runBackupWithoutFaults(testbed, settings.seed, durations)));
+    if (shared.fullBackupEvery > 1) problems.push(...(await runBackupWithoutFaults(testbed, settings.seed)));
     if (problems.length > 0) {
       console.log(`FAILED before any fault: ${problems.join("; ")}`);
       await saveBackupDiagnostics(testbed, { problems }, settings.failureDirectory);
@@ -81,7 +77,7 @@ async function runGroup(
     for (const plan of plans) {
       if (existsSync(settings.failureDirectory)) return false;
       const record: BackupIncidentRecord = {
-        ...(await tryRunIncident(testbed, plan, durations)),
+        ...(await tryRunIncident(testbed, plan)),
         store: storeKind,
       };
       console.log(formatBackupIncident(record));
@@ -91,20 +87,16 @@ async function runGroup(
         return false;
       }
     }
-    return await verifyRemainingBackups(testbed, settings, durations);
+    return await verifyRemainingBackups(testbed, settings);
   } finally {
     await testbed.close();
   }
 }
 
-async function tryRunIncident(
-  testbed: BackupTestbed,
-  plan: BackupIncidentPlan,
-  durations: TaskDurationEstimator,
-): Promise<BackupIncident> {
+async function tryRunIncident(testbed: BackupTestbed, plan: BackupIncidentPlan): Promise<BackupIncident> {
   const from = performance.now();
   try {
-    return await runBackupIncident(testbed, plan, durations);
+    return await runBackupIncident(testbed, plan);
   } catch (error) {
     const text = error instanceof Error ? (error.stack ?? error.message) : formatThrownValue(error);
     return { plan, outcome: "failed", durationMs: Math.round(performance.now() - from), problems: [text] };
@@ -115,10 +107,9 @@ async function tryRunIncident(
 async function verifyRemainingBackups(
   testbed: BackupTestbed,
   { failureDirectory }: BackupFaultLaneSettings,
-  durations: TaskDurationEstimator,
 ): Promise<boolean> {
   for (const backup of testbed.succeededBackups.filter(({ isVerified }) => !isVerified)) {
-    const problems = await runRestoreWithoutFaults(testbed, { backup, restorableTo: "" }, durations);
+    const problems = await runRestoreWithoutFaults(testbed, { backup, restorableTo: "" });
     if (problems.length === 0) continue;
     console.log(`FAILED: ${problems.join("; ")}`);
     await saveBackupDiagnostics(testbed, { problems }, failureDirectory);

@@ -9,7 +9,7 @@ import {
   NON_DURABLE_MYSQLD_OPTIONS,
   type JobMysqldConfig,
 } from "../../../workloads/job/mysqld";
-import { pickRandomElement } from "../members/plan";
+import { pickRandomElement } from "../members/draw";
 import type { RandomNumberSource } from "../../kit/random";
 import { waitFor } from "../../kit/waits";
 import type { BackupTestbed, SucceededBackup } from "./testbed";

@@ -1,6 +1,7 @@
 /** A separate tmpfs file system, which returns real errors when it is full or read-only. */
 import { mkdirSync, statfsSync } from "node:fs";
-import { runHostCommand, waitUntil } from "../../kit/faults/command";
+import { waitUntil } from "../../kit/faults/command";
+import { runHostCommand } from "../../../scripts/lib/run";
 
 /** Remounting read-only fails while a file is open for writing, so it is retried for this long. */
 const READ_ONLY_MS = 20_000;

@@ -2,14 +2,16 @@
 import { createSeededRandom } from "../../kit/random";
 import type { FaultClusterShape } from "./cluster";
 import { CLUSTER_FAULTS, type ClusterFaultName } from "./faults";
-import { BACKGROUND_LOADS, type BackgroundLoadName } from "./loads";
+import { BACKGROUND_LOADS } from "./loads";
 import {
   adaptPlanToGroupReplication,
   planFaultIncidents,
   type FaultIncidentPlan,
   type PlannedFault,
+  type FaultPlanOptions,
 } from "./plan";
 import { usesGroupReplication } from "./topologies";
+import { drawSeed } from "./draw";
 
 /** One cluster and its incidents. */
 export interface ClusterFaultRun {
@@ -31,13 +33,13 @@ export interface FaultCampaign {
 }
 
 /** The allowed values of MEMBERS. */
-export const FAULT_CLUSTER_SHAPES: Readonly<Record<string, FaultClusterShape>> = {
+export const FAULT_CLUSTER_SHAPES = {
   "1": { members: 1, witness: false },
   "2": { members: 2, witness: false },
   "2+witness": { members: 2, witness: true },
   "3": { members: 3, witness: false },
   "5": { members: 5, witness: false },
-};
+} satisfies Record<string, FaultClusterShape>;
 
 export const countShapeMembers = ({ members, witness }: FaultClusterShape): number =>
   members + (witness ? 1 : 0);
@@ -74,7 +76,7 @@ export function readFaultCampaign(env: Variables): FaultCampaign {
   const incidentCount = readInteger(env, "N", 20);
   const shapes = (env["MEMBERS"] || "3")
     .split(",")
-    .map((name) => lookUpChoice("MEMBERS", name, FAULT_CLUSTER_SHAPES));
+    .map((name) => FAULT_CLUSTER_SHAPES[parseChoice("MEMBERS", name, FAULT_CLUSTER_SHAPES)]);
   const onlyFault = env["FAULT"] ? parseChoice("FAULT", env["FAULT"], CLUSTER_FAULTS) : undefined;
   const loads = env["LOAD"] ? [parseChoice("LOAD", env["LOAD"], BACKGROUND_LOADS)] : undefined;
   const isGroup = usesGroupReplication(env["TOPOLOGY"]);
@@ -173,13 +175,8 @@ const REPRODUCTION_VARIABLES = [
 const formatVariables = (env: Variables): string =>
   REPRODUCTION_VARIABLES.flatMap((name) => (env[name] ? `${name}=${env[name]}` : [])).join(" ");
 
-interface IncidentDistribution {
-  readonly seed: number;
-  readonly incidentCount: number;
+interface IncidentDistribution extends Omit<FaultPlanOptions, "members"> {
   readonly shapes: readonly FaultClusterShape[];
-  readonly onlyFault?: ClusterFaultName;
-  readonly loads?: readonly BackgroundLoadName[];
-  readonly stallsEvery: number;
 }
 
 /**
@@ -189,9 +186,7 @@ function divideAmongClusters({
   seed,
   incidentCount,
   shapes,
-  onlyFault,
-  loads,
-  stallsEvery,
+  ...choices
 }: IncidentDistribution): ClusterFaultRun[] {
   const clusters = Math.max(
     Math.ceil(incidentCount / MAX_INCIDENTS_PER_CLUSTER),
@@ -203,17 +198,14 @@ function divideAmongClusters({
   for (let at = 0; at < clusters; at++) {
     const share = Math.ceil(left / (clusters - at));
     const shape = shapes[at % shapes.length] ?? { members: 3, witness: false };
-    const own = Math.floor(seeds() * 2 ** 31);
     runs.push({
       shape,
       firstIncident: incidentCount - left + 1,
       incidents: planFaultIncidents({
-        seed: own,
+        seed: drawSeed(seeds),
         incidentCount: share,
         members: countShapeMembers(shape),
-        onlyFault,
-        loads,
-        stallsEvery,
+        ...choices,
       }),
     });
     left -= share;
@@ -244,12 +236,5 @@ function parseChoice<Key extends string>(
   const keys = Object.keys(choices) as Key[];
   const found = keys.find((key) => key === text);
   if (found === undefined) throw new Error(`${name} must be one of ${keys.join(", ")}; got ${text}`);
-  return found;
-}
-
-function lookUpChoice<T>(name: string, text: string, choices: Readonly<Record<string, T>>): T {
-  const found = choices[text];
-  if (found === undefined)
-    throw new Error(`${name} must be one of ${Object.keys(choices).join(", ")}; got ${text}`);
   return found;
 }

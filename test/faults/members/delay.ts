@@ -1,8 +1,8 @@
 /** Adds latency between members with delay.c. */
 import { spawn } from "node:child_process";
 import { join } from "node:path";
-import { runHostCommand } from "../../kit/faults/command";
 import type { VethLink } from "../../kit/faults/network";
+import { runHostCommand } from "../../../scripts/lib/run";
 
 /**
  * Delays all packets between the members until the harness's namespaces are destroyed. Clients are unaffected,

@@ -47,34 +47,25 @@ const freezeProcess =
   ({ victim }) =>
     victim.freeze(kind);
 
-const killPods = (members: readonly FaultTestMember[]): UndoFault => {
+/** Undoing the fault restarts the pods, after `whileDown` has run. */
+function killPods(members: readonly FaultTestMember[], whileDown?: () => Promise<void>): UndoFault {
   const exited = members.map((member) => member.kill());
   return async () => {
     await Promise.all(exited);
+    await whileDown?.();
     for (const member of members) if (!member.isRunning) member.start();
   };
-};
+}
 
 /** Purges the binary logs that the victim needs while it is down, which forces it to clone. */
-const purgeLogsWhileDown: InjectClusterFault = ({ cluster, victim }) => {
-  const exited = victim.kill();
-  return async () => {
-    await exited;
+const purgeLogsWhileDown: InjectClusterFault = ({ cluster, victim }) =>
+  killPods([victim], async () => {
     for (const other of cluster.dataMembers.filter((member) => member !== victim))
       await purgeLogs(other).catch(() => undefined);
-    if (!victim.isRunning) victim.start();
-  };
-};
+  });
 
 /** Destroys the volume with the pod, so that a new member starts under the same name. */
-const wipe: InjectClusterFault = ({ victim }) => {
-  const exited = victim.kill();
-  return async () => {
-    await exited;
-    await victim.wipe();
-    if (!victim.isRunning) victim.start();
-  };
-};
+const wipe: InjectClusterFault = ({ victim }) => killPods([victim], () => victim.wipe());
 
 /** Purges all binary logs except the last and those that a replica is reading. Throws if mysqld is down. */
 async function purgeLogs(member: FaultTestMember): Promise<void> {
@@ -104,6 +95,13 @@ async function split([one, other]: [FaultTestMember[], FaultTestMember[]]): Prom
   ]);
   return async () => void (await Promise.all([...one, ...other].map((member) => healPartition(member.veth))));
 }
+
+const dropPeerTraffic =
+  (direction: "in" | "out"): InjectClusterFault =>
+  ({ victim, otherMembers }) =>
+    partitionFromPeers(victim.veth, listLinks(otherMembers), direction).then(
+      () => () => healPartition(victim.veth),
+    );
 
 async function flap({ victim, otherMembers, random, durationMs }: FaultContext): Promise<UndoFault> {
   const endsAt = performance.now() + durationMs;
@@ -214,14 +212,8 @@ export const CLUSTER_FAULTS = {
     return () => setLinkUp(victim.veth);
   },
   isolated: async ({ victim, otherMembers }) => split([[victim], [...otherMembers]]),
-  deaf: async ({ victim, otherMembers }) => {
-    await partitionFromPeers(victim.veth, listLinks(otherMembers), "in");
-    return () => healPartition(victim.veth);
-  },
-  mute: async ({ victim, otherMembers }) => {
-    await partitionFromPeers(victim.veth, listLinks(otherMembers), "out");
-    return () => healPartition(victim.veth);
-  },
+  deaf: dropPeerTraffic("in"),
+  mute: dropPeerTraffic("out"),
   "pair-cut": async ({ victim, otherMembers, random }) => {
     const other = otherMembers[Math.floor(random() * otherMembers.length)] ?? victim;
     await partitionFromPeers(victim.veth, [other.veth]);

@@ -1,9 +1,9 @@
 /** Client operation histories, and the Porcupine linearizability checker in checker/main.go. */
-import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { TEST_CACHE_DIRECTORY } from "../../kit/process/mysqlPackage";
+import { runHostCommand } from "../../../scripts/lib/run";
 
 /** The field names match those in checker/main.go. */
 export interface HistoryOperation {
@@ -32,6 +32,7 @@ export interface LinearizabilityResult {
 }
 
 const SOURCES = join(__dirname, "../checker");
+const TIMEOUT_MS = 3_600_000;
 
 /** Builds the checker unless it is cached, and returns its path. */
 export async function buildLinearizabilityChecker(): Promise<string> {
@@ -44,8 +45,7 @@ export async function buildLinearizabilityChecker(): Promise<string> {
   if (existsSync(program)) return program;
   mkdirSync(TEST_CACHE_DIRECTORY, { recursive: true });
   const partial = `${program}.${process.pid}`;
-  const { exitCode, stderr } = await run("go", ["build", "-o", partial, "."], { cwd: SOURCES });
-  if (exitCode !== 0) throw new Error(`go build in ${SOURCES}: ${stderr}`);
+  await runHostCommand("go", ["build", "-o", partial, "."], { cwd: SOURCES, timeoutMs: TIMEOUT_MS });
   renameSync(partial, program);
   return program;
 }
@@ -60,34 +60,8 @@ export async function checkLinearizability(
   diagramDirectory?: string,
 ): Promise<LinearizabilityResult> {
   const input = history.map((operation) => `${JSON.stringify(operation)}\n`).join("");
-  const { exitCode, stdout, stderr } = await run(
-    program,
-    diagramDirectory === undefined ? [] : [diagramDirectory],
-    { input },
-  );
-  if (exitCode !== 0) throw new Error(`the linearizability checker failed: ${stderr || stdout}`);
-  return JSON.parse(stdout) as LinearizabilityResult;
-}
-
-interface ProcessResult {
-  readonly exitCode: number | null;
-  readonly stdout: string;
-  readonly stderr: string;
-}
-
-function run(
-  program: string,
-  args: readonly string[],
-  { input = "", cwd }: { input?: string; cwd?: string },
-): Promise<ProcessResult> {
-  return new Promise((done, failed) => {
-    const child = spawn(program, [...args], { cwd, stdio: ["pipe", "pipe", "pipe"] });
-    let [stdout, stderr] = ["", ""];
-    child.stdout.on("data", (chunk: Buffer) => (stdout += chunk.toString()));
-    child.stderr.on("data", (chunk: Buffer) => (stderr += chunk.toString()));
-    child.stdin.on("error", () => undefined); // The exit code reports the failure.
-    child.once("error", failed);
-    child.once("close", (exitCode) => done({ exitCode, stdout, stderr }));
-    child.stdin.end(input);
-  });
+  const args = diagramDirectory === undefined ? [] : [diagramDirectory];
+  return JSON.parse(
+    await runHostCommand(program, args, { input, timeoutMs: TIMEOUT_MS }),
+  ) as LinearizabilityResult;
 }

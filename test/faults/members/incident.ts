@@ -9,14 +9,13 @@ import { sleep } from "../../kit/waits";
 import { IncidentClients, appendFinalReads } from "./clients";
 import type { FaultTestCluster } from "./cluster";
 import { waitUntil } from "../../kit/faults/command";
-import { CLUSTER_FAULTS, NO_UNDO_NEEDED, TOLERATED_FOLLOWER_FAULTS, type UndoFault } from "./faults";
+import { CLUSTER_FAULTS, NO_UNDO_NEEDED, TOLERATED_FOLLOWER_FAULTS } from "./faults";
 import { checkLinearizability, type LinearizabilityResult } from "./history";
 import { LOST_TRANSACTION_SUFFIX, BACKGROUND_LOADS, type BackgroundLoad } from "./loads";
 import type { FaultTestMember } from "./member";
 import { countDiscardedTransactions, excludeLostWrites } from "./dataLoss";
 import {
   faultAppliesToMember,
-  pickRandomElement,
   type FaultIncidentPlan,
   type SecondFaultTrigger,
   type PlannedFault,
@@ -25,6 +24,7 @@ import { readMemberSnapshots, checkDataConsistency, type AcknowledgedWrites } fr
 import { LeadershipMonitor } from "./watch";
 import { formatThrownValue } from "../../kit/errors";
 import { measureLongestGapMs } from "../../kit/clients/outage";
+import { pickRandomElement } from "./draw";
 
 export interface FaultIncidentOptions {
   readonly checkerPath: string;
@@ -32,8 +32,6 @@ export interface FaultIncidentOptions {
   readonly idleConnections: number;
   /** How long to wait for the cluster to become healthy. */
   readonly recoveryTimeoutMs: number;
-  /** The directory for the checker's visualisations of non-linearizable histories. */
-  readonly reportDirectory: string;
   /** IDs acknowledged in earlier incidents, which must still be present. */
   readonly earlierWrites: readonly AcknowledgedWrites[];
 }
@@ -138,8 +136,8 @@ export async function runFaultIncident(
       "verifying the data",
       verifyIncident({ cluster, plan, options, clients, load, discardedBefore }),
     );
-    problems.push(...verified.problems);
     return {
+      ...verified,
       plan,
       victims: injected.victims,
       triggerOccurred: injected.triggerOccurred,
@@ -147,10 +145,7 @@ export async function runFaultIncident(
       term,
       falseFailover: term !== termBefore && mustKeepLeader(plan) && !injected.victims.includes(leader.name),
       recoveryMs,
-      acknowledged: verified.acknowledged,
-      lostRows: verified.lostRows,
-      history: verified.history,
-      problems,
+      problems: [...problems, ...verified.problems],
     };
   } finally {
     await clients.stop();
@@ -232,13 +227,7 @@ function inject(
   const otherMembers = cluster.members.filter((member) => member !== victim);
   const { durationMs, forcesFailover = false } = planned;
   const undone = (async () => {
-    const undo: UndoFault = await CLUSTER_FAULTS[planned.fault]({
-      cluster,
-      victim,
-      otherMembers,
-      durationMs,
-      random,
-    });
+    const undo = await CLUSTER_FAULTS[planned.fault]({ cluster, victim, otherMembers, durationMs, random });
     const over: Promise<void>[] = [];
     if (undo !== NO_UNDO_NEEDED) over.push(sleep(durationMs));
     if (forcesFailover) over.push(waitForNewerPrimary(cluster, term));
@@ -287,10 +276,12 @@ const PHASES = {
   candidate: /^elected in term|requesting votes to become primary|stands for election/,
 };
 
-function matchesTrigger(status: MemberStatus, trigger: SecondFaultTrigger, term: number): boolean {
+function matchesTrigger(
+  status: MemberStatus,
+  trigger: Exclude<SecondFaultTrigger, "at once">,
+  term: number,
+): boolean {
   switch (trigger) {
-    case "at once":
-      return true;
     case "election":
       return status.term > term || PHASES.election.test(status.phase);
     case "drain":
@@ -321,19 +312,10 @@ interface VerificationInput {
 }
 
 /** Performs the final reads, then checks the data and the history. */
-async function verifyIncident({
-  cluster,
-  plan,
-  options,
-  clients,
-  load,
-  discardedBefore,
-}: VerificationInput): Promise<{
-  problems: string[];
-  lostRows: number;
-  acknowledged: readonly AcknowledgedWrites[];
-  history: LinearizabilityResult;
-}> {
+async function verifyIncident(
+  input: VerificationInput,
+): Promise<Pick<FaultIncidentResult, "problems" | "lostRows" | "acknowledged" | "history">> {
+  const { cluster, plan, options, clients, load, discardedBefore } = input;
   const found = await cluster.onPrimary((primary) => load.verify(primary), options.recoveryTimeoutMs);
   const problems = found.filter((one) => !(cluster.intent.lossy && one.endsWith(LOST_TRANSACTION_SUFFIX)));
   await cluster.onPrimary(
@@ -347,7 +329,7 @@ async function verifyIncident({
   const since = Math.min(...all.map(({ incident }) => incident));
   const [snapshots, history] = await Promise.all([
     cluster.onPrimary((primary) => readMemberSnapshots(cluster, primary, since), options.recoveryTimeoutMs),
-    checkLinearizability(options.checkerPath, clients.history, options.reportDirectory),
+    checkLinearizability(options.checkerPath, clients.history, cluster.directory),
   ]);
   const [primary] = snapshots;
   const { survivingWrites, lostCount } =
@@ -362,7 +344,7 @@ async function verifyIncident({
   // After reported data loss the history cannot be linearizable, because clients had seen the lost commits.
   if (history.result !== "ok" && reported === 0) {
     const lines = clients.history.map((operation) => `${JSON.stringify(operation)}\n`);
-    writeFileSync(join(options.reportDirectory, "history.jsonl"), lines.join(""));
+    writeFileSync(join(cluster.directory, "history.jsonl"), lines.join(""));
     problems.push(
       `history ${history.result}: ${[...(history.illegal ?? []), ...(history.undecided ?? [])].join(", ")}`,
     );

@@ -21,7 +21,7 @@ import type { MemberStatus } from "../../../api/wire/memberStatus";
 import type { MysqlPodProcess } from "../../../sandbox/faults";
 import { freezeInCgroup } from "../../kit/faults/cgroupFreezer";
 import { Ext4Volume } from "../../kit/faults/ext4Volume";
-import { runHostCommand, waitUntil } from "../../kit/faults/command";
+import { waitUntil } from "../../kit/faults/command";
 import { type VethLink, buildPodNamespaceArgs } from "../../kit/faults/network";
 import {
   listChildPids,
@@ -32,6 +32,7 @@ import {
 import { PreloadShimControl } from "./shim";
 import { APPLICATION_LOGIN, getAgentLogin } from "../../kit/process/podSetup";
 import { openConnection } from "../../kit/process/query";
+import { runHostCommand } from "../../../scripts/lib/run";
 
 export type SqlResultRow = Record<string, unknown>;
 

@@ -16,6 +16,7 @@ import type {
   SecondFaultTrigger,
 } from "./planTypes";
 import { planStallIncident } from "./stalls";
+import { drawBetween, drawSeed, pickRandomElement } from "./draw";
 
 export type * from "./planTypes";
 
@@ -122,14 +123,14 @@ function drawFault(faults: readonly ClusterFaultName[], random: RandomNumberSour
   const fault = pickWeightedFault(faults, random);
   // Faults on the leader reveal the most bugs.
   const targetRole = random() < 0.65 ? "leader" : "follower";
-  const durationMs = random() < 0.3 ? between(50, 700, random) : between(800, 3_000, random);
-  return { fault, targetRole, delayMs: between(0, 800, random), durationMs, seed: drawSeed(random) };
+  const durationMs = random() < 0.3 ? drawBetween(50, 700, random) : drawBetween(800, 3_000, random);
+  return { fault, targetRole, delayMs: drawBetween(0, 800, random), durationMs, seed: drawSeed(random) };
 }
 
 function drawSecondFault(faults: readonly ClusterFaultName[], random: RandomNumberSource): SecondFault {
   const trigger = pickRandomElement(["at once", "election", "drain", "rewind", "clone"] as const, random);
   const short = random() < 0.6;
-  return { ...drawFault(faults, random), delayMs: between(0, short ? 100 : 1_500, random), trigger };
+  return { ...drawFault(faults, random), delayMs: drawBetween(0, short ? 100 : 1_500, random), trigger };
 }
 
 export const faultAppliesToMember = (
@@ -149,16 +150,6 @@ function pickWeightedFault(
   }
   return faults[0] ?? "mysqld-sigkill";
 }
-
-export function pickRandomElement<T>(from: readonly T[], random: RandomNumberSource): T {
-  const found = from[Math.floor(random() * from.length)];
-  if (found === undefined) throw new Error("nothing to choose from");
-  return found;
-}
-
-const between = (low: number, high: number, random: RandomNumberSource): number =>
-  Math.round(low + random() * (high - low));
-const drawSeed = (random: RandomNumberSource): number => Math.floor(random() * 2 ** 31);
 
 /** Group Replication expels a member after five seconds, so faults must last both less and more than that. */
 const tripleDuration = <T extends PlannedFault>(fault: T): T => ({

@@ -8,9 +8,6 @@ import { formatTextTable } from "../../kit/command/terminal";
 import type { FaultIncidentResult } from "./incident";
 import type { PlannedFault } from "./plan";
 
-export const formatFaultRunHeader = (seed: number, total: number): string =>
-  `${total} incidents, seed ${seed}`;
-
 const COLUMNS = [5, 10, 58, 16, 10, 10, 17] as const;
 
 /** The columns are number, cluster, faults, targets, outage, term, recovery time and result. */

@@ -9,7 +9,7 @@ import { saveIncidentDiagnostics } from "./diagnostics";
 import { POWER_FAULTS } from "./faults";
 import { LOAD_SCHEMA_SQL } from "./loads";
 import { buildFaultLedgerEntry, appendToFaultLedger, buildUnfinishedLedgerEntry } from "./ledger";
-import { reportFaultRun, formatFaultRunHeader, formatIncidentLine, serialiseIncident } from "./report";
+import { reportFaultRun, formatIncidentLine, serialiseIncident } from "./report";
 import { formatClusterShape, type ClusterFaultRun, type FaultCampaign } from "./campaign";
 import type { AcknowledgedWrites } from "./verdict";
 
@@ -25,20 +25,26 @@ const RECOVERY_TIMEOUT_MS = 300_000;
 /** A member that receives a large transaction again writes it three times, on a shared disk. */
 const RECOVERY_MS_PER_MEGABYTE = 500;
 
+const getFailureDirectory = ({ name }: FaultCampaign): string =>
+  join(TEST_OUTPUT_DIRECTORY, `${name}-failure`);
+/** A line is appended to this file for each incident. */
+const getRecordsFile = ({ name }: FaultCampaign): string => join(TEST_OUTPUT_DIRECTORY, `${name}.jsonl`);
+
 /** Returns false if an incident failed. */
 export async function runFaultCampaign(
   shared: FaultHarnessSettings,
-  { name, seed, makeVariables, runs, ...sizes }: FaultCampaign,
+  campaign: FaultCampaign,
   checkerPath: string,
 ): Promise<boolean> {
+  const { name, seed, runs } = campaign;
   const incidents: FaultIncidentResult[] = [];
   const total = runs.reduce((sum, run) => sum + run.incidents.length, 0);
-  console.log(formatFaultRunHeader(seed, total));
-  const failureDirectory = join(TEST_OUTPUT_DIRECTORY, `${name}-failure`);
-  rmSync(failureDirectory, { recursive: true, force: true });
+  console.log(`${total} incidents, seed ${seed}`);
+  const directory = getFailureDirectory(campaign);
+  rmSync(directory, { recursive: true, force: true });
   mkdirSync(TEST_OUTPUT_DIRECTORY, { recursive: true });
-  const recordsFile = join(TEST_OUTPUT_DIRECTORY, `${name}.jsonl`);
-  writeFileSync(recordsFile, "");
+  writeFileSync(getRecordsFile(campaign), "");
+  let passed = true;
   for (const [number, run] of runs.entries()) {
     const cutsPower = run.incidents.some(({ first }) => POWER_FAULTS.has(first.fault));
     const volumeBacking =
@@ -49,30 +55,21 @@ export async function runFaultCampaign(
         await saveIncidentDiagnostics(cluster, {
           plan: run.incidents[0],
           problems: [String(cause)],
-          directory: failureDirectory,
+          directory,
         });
         throw cause;
       });
-      const done = await runClusterIncidents(cluster, run, {
-        ...sizes,
-        checkerPath,
-        earlierIncidents: run.firstIncident - 1,
-        failureDirectory,
-        recordsFile,
-        makeVariables,
-      });
+      const done = await runClusterIncidents(cluster, run, campaign, checkerPath);
       if (cutsPower) console.log(summariseRejoins(cluster.events()));
       incidents.push(...done.incidents);
-      if (!done.passed) {
-        reportFaultRun({ name, seed, incidents, total });
-        return false;
-      }
+      passed = done.passed;
     } finally {
       await cluster.close();
     }
+    if (!passed) break;
   }
   reportFaultRun({ name, seed, incidents, total });
-  return true;
+  return passed;
 }
 
 /** Counts how the members rejoined after power cuts, and lists why any of them needed a clone. */
@@ -82,70 +79,54 @@ function summariseRejoins(events: readonly string[]): string {
   return [counts, ...select("PowerLossRecoveryFailed")].join("\n");
 }
 
-interface ClusterRunOptions {
-  readonly largeTransactionMb: number;
-  readonly idleConnections: number;
-  readonly checkerPath: string;
-  /** The number of incidents on earlier clusters. */
-  readonly earlierIncidents: number;
-  /** The directory for the diagnostics of a failed incident. */
-  readonly failureDirectory: string;
-  /** The file to which a line is appended for each incident. */
-  readonly recordsFile: string;
-  /** The `make test-faults` variables that reproduce the run. */
-  readonly makeVariables: string;
-}
-
 async function runClusterIncidents(
   cluster: FaultTestCluster,
-  { incidents: plans, shape }: ClusterFaultRun,
-  { earlierIncidents, failureDirectory, recordsFile, makeVariables, ...sizes }: ClusterRunOptions,
+  { incidents: plans, firstIncident }: ClusterFaultRun,
+  campaign: FaultCampaign,
+  checkerPath: string,
 ): Promise<{ passed: boolean; incidents: FaultIncidentResult[] }> {
   await cluster.createTables([...CLIENT_SCHEMA_SQL, ...LOAD_SCHEMA_SQL]);
-  const recoveryTimeoutMs = RECOVERY_TIMEOUT_MS + RECOVERY_MS_PER_MEGABYTE * sizes.largeTransactionMb;
+  const { largeTransactionMb, idleConnections, makeVariables } = campaign;
+  const recoveryTimeoutMs = RECOVERY_TIMEOUT_MS + RECOVERY_MS_PER_MEGABYTE * largeTransactionMb;
+  const options = { largeTransactionMb, idleConnections, checkerPath, recoveryTimeoutMs };
+  const shape = formatClusterShape(cluster.shape);
   const describeOrigin = (n: number) => ({
     run: makeVariables,
     n,
     commit: describeCurrentCommit(),
-    cluster: formatClusterShape(shape),
+    cluster: shape,
   });
   const incidents: FaultIncidentResult[] = [];
   let earlierWrites: AcknowledgedWrites[] = [];
   for (const plan of plans) {
-    const options = { ...sizes, recoveryTimeoutMs, reportDirectory: cluster.directory, earlierWrites };
+    const saveDiagnostics = (problems: readonly string[], directory = getFailureDirectory(campaign)) =>
+      saveIncidentDiagnostics(cluster, { plan, problems, directory });
+    const n = firstIncident + incidents.length;
     try {
-      const incident = await runFaultIncident(cluster, plan, options);
+      const incident = await runFaultIncident(cluster, plan, { ...options, earlierWrites });
       incidents.push(incident);
-      const n = earlierIncidents + incidents.length;
-      console.log(formatIncidentLine(incident, n, formatClusterShape(shape)));
-      appendFileSync(recordsFile, serialiseIncident(incident, n, formatClusterShape(shape)));
+      console.log(formatIncidentLine(incident, n, shape));
+      appendFileSync(getRecordsFile(campaign), serialiseIncident(incident, n, shape));
       if (process.env["LEDGER"]) appendToFaultLedger([buildFaultLedgerEntry(incident, describeOrigin(n))]);
       if (process.env["KEEP"])
-        await saveIncidentDiagnostics(cluster, {
-          plan,
-          problems: [],
-          directory: join(TEST_OUTPUT_DIRECTORY, "faults-kept", String(plan.number)),
-        });
+        await saveDiagnostics([], join(TEST_OUTPUT_DIRECTORY, "faults-kept", String(plan.number)));
       if (incident.problems.length > 0) {
-        await saveIncidentDiagnostics(cluster, {
-          plan,
-          problems: incident.problems,
-          directory: failureDirectory,
-        });
+        await saveDiagnostics(incident.problems);
         return { passed: false, incidents };
       }
       earlierWrites = [...earlierWrites, ...incident.acknowledged].filter(
-        ({ incident: n }) => n > plan.number - RETAINED_INCIDENTS,
+        (writes) => writes.incident > plan.number - RETAINED_INCIDENTS,
       );
       await pruneOldIncidents(cluster, plan.number);
     } catch (cause) {
       const text =
         cause instanceof UnfinishedIncidentError ? cause.message : String((cause as Error).stack ?? cause);
-      const n = earlierIncidents + incidents.length + 1;
-      console.log(`${n} ${formatClusterShape(shape)} FAILED: ${text}`);
+      // An error while pruning counts against the next incident.
+      const failed = firstIncident + incidents.length;
+      console.log(`${failed} ${shape} FAILED: ${text}`);
       if (process.env["LEDGER"])
-        appendToFaultLedger([buildUnfinishedLedgerEntry(plan, describeOrigin(n), text)]);
-      await saveIncidentDiagnostics(cluster, { plan, problems: [text], directory: failureDirectory });
+        appendToFaultLedger([buildUnfinishedLedgerEntry(plan, describeOrigin(failed), text)]);
+      await saveDiagnostics([text]);
       return { passed: false, incidents };
     }
   }

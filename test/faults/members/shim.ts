@@ -1,7 +1,7 @@
 /** Builds and controls shim.c, an LD_PRELOAD library that slows fsync and shifts the clock. */
 import { closeSync, openSync, writeSync } from "node:fs";
 import { join } from "node:path";
-import { runHostCommand } from "../../kit/faults/command";
+import { runHostCommand } from "../../../scripts/lib/run";
 
 /** Compiles the shim into the directory; returns its path. */
 export async function buildPreloadShim(directory: string): Promise<string> {

@@ -3,6 +3,7 @@ import { createSeededRandom, type RandomNumberSource } from "../../kit/random";
 import type { ClusterFaultName } from "./faults";
 import type { BackgroundLoadName } from "./loads";
 import type { FaultIncidentPlan, PlannedFault, SecondFault, SecondFaultTrigger } from "./planTypes";
+import { drawBetween, drawSeed, pickRandomElement } from "./draw";
 
 interface StallKind {
   readonly fault: ClusterFaultName;
@@ -61,13 +62,13 @@ export function planStallIncident(
   position: number,
 ): FaultIncidentPlan {
   const random = createSeededRandom(first.seed);
-  const kind = STALL_KINDS[position % STALL_KINDS.length];
+  const kind = STALL_KINDS[position % STALL_KINDS.length] as StallKind;
   const { fault, load = "none", forcesFailover } = kind;
   const stall: PlannedFault = {
     ...first,
     fault,
     targetRole: "leader",
-    durationMs: drawBetween(kind.durationRangeMs, random),
+    durationMs: drawBetween(...kind.durationRangeMs, random),
   };
   return position % 2 === 0
     ? { number, seed, load, first: { ...stall, forcesFailover } }
@@ -79,16 +80,13 @@ function drawSecondFault(
   first: PlannedFault,
   random: RandomNumberSource,
 ): SecondFault {
-  const trigger = triggers[Math.floor(random() * triggers.length)];
+  const trigger = pickRandomElement(triggers, random);
   return {
-    fault: SECOND_FAULTS[Math.floor(random() * SECOND_FAULTS.length)],
+    fault: pickRandomElement(SECOND_FAULTS, random),
     targetRole: random() < 0.5 ? "leader" : "follower",
     trigger,
-    delayMs: drawBetween([0, trigger === "at once" ? first.durationMs : 1_500], random),
-    durationMs: drawBetween([300, 3_000], random),
-    seed: Math.floor(random() * 2 ** 31),
+    delayMs: drawBetween(0, trigger === "at once" ? first.durationMs : 1_500, random),
+    durationMs: drawBetween(300, 3_000, random),
+    seed: drawSeed(random),
   };
 }
-
-const drawBetween = ([min, max]: readonly [number, number], random: RandomNumberSource): number =>
-  Math.round(min + random() * (max - min));

@@ -4,6 +4,9 @@
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import type { FaultTestCluster } from "./cluster";
 import { sleep } from "../../kit/waits";
+import type { FaultTestMember } from "./member";
+
+const POLL_INTERVAL_MS = 150;
 
 /** A status response. The times are monotonic, in milliseconds. */
 export interface AgentStatusSample {
@@ -58,17 +61,12 @@ export class LeadershipChecker {
 /** Polls all members until it is stopped. */
 export class LeadershipMonitor {
   readonly problems: string[] = [];
-  /** The last status of each member. */
-  readonly lastStatuses = new Map<string, MemberStatus>();
   private readonly checker = new LeadershipChecker();
   private isRunning = true;
   private readonly loops: Promise<unknown>;
 
-  constructor(
-    private readonly cluster: FaultTestCluster,
-    private readonly intervalMs = 150,
-  ) {
-    this.loops = Promise.all(cluster.members.map(({ name }) => this.pollMember(name)));
+  constructor(cluster: FaultTestCluster) {
+    this.loops = Promise.all(cluster.members.map((member) => this.pollMember(member)));
   }
 
   async stop(): Promise<void> {
@@ -76,16 +74,13 @@ export class LeadershipMonitor {
     await this.loops;
   }
 
-  private async pollMember(name: string): Promise<void> {
-    const member = this.cluster.member(name);
+  private async pollMember(member: FaultTestMember): Promise<void> {
     while (this.isRunning) {
       const requestedAt = performance.now();
       const status = await member.status(3_000).catch(() => undefined);
-      if (status !== undefined) {
+      if (status !== undefined)
         this.problems.push(...this.checker.check({ requestedAt, receivedAt: performance.now(), status }));
-        this.lastStatuses.set(name, status);
-      }
-      await sleep(this.intervalMs);
+      await sleep(POLL_INTERVAL_MS);
     }
   }
 }

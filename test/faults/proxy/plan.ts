@@ -1,6 +1,7 @@
 /** Derives each incident from the run's seed and the incident number. Pure. */
 import { createSeededRandom } from "../../kit/random";
 import type { ClusterFaultName as MemberFault } from "../members/faults";
+import { pickRandomElement } from "../members/draw";
 
 export const CONTAINERS_BY_PROXY_TYPE = {
   haproxy: ["haproxy", "guide"],
@@ -48,28 +49,24 @@ export function planProxyIncident(
   { seed, proxyTypes, onlyFault }: ProxyFaultPlanOptions,
 ): ProxyIncidentPlan {
   const next = createSeededRandom(seed * 100_003 + number);
-  const pick = <T>(all: readonly [T, ...T[]]): T => all[Math.floor(next() * all.length)] ?? all[0];
-  const drawn = pick(Object.keys(PROXY_FAULTS) as [ProxyFaultName, ...ProxyFaultName[]]);
+  const drawn = pickRandomElement(Object.keys(PROXY_FAULTS) as ProxyFaultName[], next);
   const fault = onlyFault ?? drawn;
-  const victim = pick([0, 0, 0, 0, 0, 0, 1, 2] as const);
+  const victim = pickRandomElement([0, 0, 0, 0, 0, 0, 1, 2] as const, next);
   // A freeze must last for more than 3 s to cause a failover.
   const spanMs = fault === "pod-frozen" ? 5_000 : 2_500;
   const [durationMs, restartDelayMs] = [500 + Math.floor(next() * spanMs), Math.floor(next() * 1_500)];
   const [which, isKilled] = [next(), next() < 1 / 3 || fault === "program-killed"];
-  const programs = proxyTypes.map(
-    (type) =>
-      [
-        type,
-        CONTAINERS_BY_PROXY_TYPE[type][Math.floor(which * CONTAINERS_BY_PROXY_TYPE[type].length)],
-      ] as const,
-  );
+  const containers = proxyTypes.map((type) => [
+    type,
+    pickRandomElement(CONTAINERS_BY_PROXY_TYPE[type], () => which),
+  ]);
   return {
     number,
     fault,
     victim,
     durationMs,
     restartDelayMs,
-    containersToKill: isKilled ? Object.fromEntries(programs) : {},
+    containersToKill: isKilled ? Object.fromEntries(containers) : {},
   };
 }
 

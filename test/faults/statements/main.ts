@@ -93,7 +93,9 @@ async function runScenario(
   name: string,
   sizes: Pick<StatementScenarioContext, "megabytes" | "lockHoldMs">,
 ): Promise<ScenarioResult> {
-  const { commitWriteSeconds, maxElections = 0, prepare, run } = BLOCKING_STATEMENT_SCENARIOS[name];
+  const scenario = BLOCKING_STATEMENT_SCENARIOS[name];
+  if (!scenario) throw new Error(`there is no scenario ${name}`);
+  const { commitWriteSeconds, maxElections = 0, prepare, run } = scenario;
   const context = async (): Promise<StatementScenarioContext> =>
     buildContext(cluster, (await cluster.waitUntilHealthy(HEALTHY_TIMEOUT_MS)).primary, sizes);
   await prepare?.(await context());

@@ -10,8 +10,8 @@ import { fetchMavenJar, prepareDebianChroot } from "../applications/packages";
 import { setUpPhp } from "../applications/php";
 import type { ApplicationLogin } from "../applications/target";
 import { waitUntil } from "../waits";
+import { CHECKOUT_ROOT } from "../../../scripts/lib/directories";
 
-const ROOT = join(__dirname, "../../..");
 const PROGRAMS = join(__dirname, "../../process/long/drivers");
 const PACKAGES = [
   ...["php-cli", "php-mysql", "python3-pymysql", "python3-mysqldb"],
@@ -54,7 +54,7 @@ export class DriverProcess {
   ) {
     child.stdout?.setEncoding("utf8").on("data", (text: string) => this.parseOutput(text));
     child.stderr?.setEncoding("utf8").on("data", (text: string) => (this.stderr += text));
-    child.stdin?.on("error", () => undefined); // `gaveUp` reports why the program exited.
+    child.stdin?.on("error", () => undefined); // `exitError` reports why the program exited.
     this.sendNextId(1);
   }
 
@@ -94,7 +94,7 @@ export class DriverProcess {
 
 /** Returns the code block under a heading in docs/drivers.md. */
 function readDocSnippet(heading: string, language: string): string {
-  const page = readFileSync(join(ROOT, "docs/drivers.md"), "utf8");
+  const page = readFileSync(join(CHECKOUT_ROOT, "docs/drivers.md"), "utf8");
   const section = page.split(`\n## ${heading}\n`)[1]?.split("\n## ")[0] ?? "";
   const found = new RegExp(`\`\`\`${language}\n([\\s\\S]*?)\`\`\``).exec(section)?.[1];
   if (found === undefined)
@@ -124,7 +124,7 @@ export class DriverSuite {
     private readonly root: string,
     name: string,
   ) {
-    this.folder = join(ROOT, "out", name);
+    this.folder = join(CHECKOUT_ROOT, "out", name);
   }
 
   /** `name` is the working directory under out/. The first call needs network access. */

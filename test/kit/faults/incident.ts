@@ -162,11 +162,6 @@ export function getPrimaryAndTerm(view: ClusterStateSnapshot): PrimaryAndTerm {
   return { primary: primary.name, term: primary.term };
 }
 
-/** Reads the term from the agents. */
-export async function readCurrentTerm(ref: ClusterRef): Promise<number> {
-  return getPrimaryAndTerm(await readClusterSnapshot(ref)).term;
-}
-
 /** Returns the primary's pod as "namespace/name", the format that the fault injectors take. */
 export async function readPrimaryPodKey(ref: ClusterRef): Promise<string> {
   return `${ref.namespace}/${resourceNames.pod(getPrimaryAndTerm(await readClusterSnapshot(ref)).primary)}`;

@@ -2,7 +2,7 @@
  * A cluster's network: one bridge, a network namespace per member, and the clients on the bridge itself.
  * Everything is inside the harness's namespace (isolate.ts), so names and addresses cannot conflict.
  */
-import { runHostCommand } from "./command";
+import { runHostCommand } from "../../../scripts/lib/run";
 
 const BRIDGE = "faults0";
 const SUBNET = "10.97.0";

@@ -11,7 +11,7 @@ const REPLICATION_LOGIN = { username: "porpoise_repl", password: TEST_MYSQL_ACCO
 
 export interface ClusterLinkOptions {
   readonly sourceCluster: LoopbackCluster;
-  /** A Service that routes to the primary of `from`. */
+  /** A Service that routes to the primary of `sourceCluster`. */
   readonly primaryService?: LoopbackService | undefined;
   readonly archive?: ClusterLinkSource["archive"];
   readonly replicaCluster: LoopbackCluster;
