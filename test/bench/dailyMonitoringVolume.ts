@@ -32,10 +32,10 @@ import {
   type LoopbackMetricsPod,
 } from "../kit/monitoring/processes";
 import { startPrometheus, type TestPrometheus } from "../kit/monitoring/prometheus";
-import { LoopbackCluster, connectAsApplication, type LoopbackInstance } from "../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../kit/process/options";
+import { type LoopbackCluster, connectAsApplication, type LoopbackInstance } from "../kit/process/cluster";
 import { applyLogsSpec } from "../kit/process/applyLogsSpec";
 import { sleep, waitUntil } from "../kit/waits";
+import { initialiseCluster, startRelaxedCluster } from "../kit/loopback/steps";
 
 const DAY_S = 86_400;
 const MIB = 1024 ** 2;
@@ -49,15 +49,10 @@ async function main(): Promise<void> {
     readPositiveNumberFromEnv("MS", 30_000),
   ];
   await installMonitoringPackages();
-  const cluster = await LoopbackCluster.start({
-    subnet: 60,
-    usesCachedData: true,
-    ...RELAXED_FAILOVER_TIMING,
-  });
+  const cluster = await startRelaxedCluster({ subnet: 60 });
   const started = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-day-")));
   try {
-    const primary = await cluster.waitForPrimary();
-    await cluster.putIntent({ initialised: true });
+    const primary = await initialiseCluster(cluster);
     const application = await SteadyWriter.start(primary, writes);
     await createExporterAccount(cluster);
     const pod = await startMetricsPod(started, cluster, 29_144);
@@ -89,8 +84,7 @@ async function main(): Promise<void> {
       ...buildLogRows(samples),
       ...(await measureSeriesStorage(prometheus)),
     ];
-    const none = { lost: 0, divergent: 0, falseFailovers: 0, faults: 0 };
-    const path = writeBenchmarkResult({ name: "day", seed: null, rows, ...none });
+    const path = writeBenchmarkResult({ name: "day", rows });
     publishBenchmarkResult("day");
     rows.forEach(({ row: name, p50, unit }) => printProgressLine(`${name}: ${p50} ${unit}`));
     printCompletedStep(`results: ${path}`);
@@ -107,9 +101,7 @@ class SteadyWriter {
 
   static async start(primary: LoopbackInstance, writes: number): Promise<SteadyWriter> {
     const writer = new SteadyWriter();
-    const canLogIn = (): Promise<boolean> =>
-      connectAsApplication(primary.host, 10_000).then((one) => (one.destroy(), true));
-    await waitUntil("the application account to accept logins", canLogIn);
+    await primary.waitForApplicationLogin();
     await primary.sql("CREATE TABLE app.orders (id BIGINT PRIMARY KEY AUTO_INCREMENT, what VARCHAR(100))");
     void writer.writeUntilStopped(primary, writes);
     return writer;

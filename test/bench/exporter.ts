@@ -34,19 +34,13 @@ import {
   startMetricsPod,
   type LoopbackMetricsPod,
 } from "../kit/monitoring/processes";
-import {
-  LoopbackCluster,
-  connectAsApplication,
-  LOOPBACK_PORTS,
-  type LoopbackInstance,
-} from "../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../kit/process/options";
+import { connectAsApplication, LOOPBACK_PORTS, type LoopbackInstance } from "../kit/process/cluster";
 import { sleep, waitUntil } from "../kit/waits";
+import { initialiseCluster, startRelaxedCluster } from "../kit/loopback/steps";
+import { connectReaders, createStockTable, measureReadThroughput, rotate } from "./readLoad";
 
-const CLIENTS = 8;
 /** Tables are created in parallel because mysqld spends most of the time waiting for the disk. */
 const DDL_CONNECTIONS = 8;
-const ROWS = 900;
 const CONFIG = { max_connections: "700", innodb_buffer_pool_size: "512M", table_open_cache: "4000" };
 
 interface ExporterVariant {
@@ -66,18 +60,12 @@ async function main(): Promise<void> {
     readPositiveNumberFromEnv("MS", 15_000),
   ];
   await installMonitoringPackages();
-  const cluster = await LoopbackCluster.start({
-    subnet: 59,
-    members: 1,
-    usesCachedData: true,
-    config: CONFIG,
-    ...RELAXED_FAILOVER_TIMING,
-  });
+  const cluster = await startRelaxedCluster({ subnet: 59, members: 1, config: CONFIG });
   const started = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-exporter-")));
   try {
-    const primary = await cluster.waitForPrimary();
-    await cluster.putIntent({ initialised: true });
-    await prepareDatabase(cluster, primary);
+    const primary = await initialiseCluster(cluster);
+    await createStockTable(primary);
+    await createExporterAccount(cluster);
     await runTimedStep(`creating ${tables} tables`, () => createTables(primary, tables));
     const userConnections = await runTimedStep(`creating and connecting ${users} accounts`, () =>
       createConnectedUsers(primary, users),
@@ -103,9 +91,7 @@ async function main(): Promise<void> {
             measureScrapes(primary, { name, pod, scrapeCount }),
           )),
         );
-    const clients = await Promise.all(
-      Array.from({ length: CLIENTS }, () => connectAsApplication(primary.host, 10_000)),
-    );
+    const clients = await connectReaders(primary);
     const perSecond = new Map(variants.map(({ name }) => [name, [] as number[]]));
     for (let round = 0; round < rounds; round += 1)
       for (const { name, pod } of rotate(variants, round)) {
@@ -119,8 +105,7 @@ async function main(): Promise<void> {
       }
     rows.push(...buildThroughputRows(perSecond));
     for (const one of [...userConnections, ...clients]) one.destroy();
-    const none = { lost: 0, divergent: 0, falseFailovers: 0, faults: 0 };
-    const path = writeBenchmarkResult({ name: "exporter", seed: null, rows, ...none });
+    const path = writeBenchmarkResult({ name: "exporter", rows });
     publishBenchmarkResult("exporter");
     rows.forEach(({ row: name, p50, max, unit }) =>
       printProgressLine(`${name}: ${p50} ${unit} (max ${max})`),
@@ -131,25 +116,6 @@ async function main(): Promise<void> {
     await cluster.close();
     await rm(started.directory, { recursive: true, force: true });
   }
-}
-
-const rotate = <T>(all: readonly T[], by: number): T[] => [
-  ...all.slice(by % all.length),
-  ...all.slice(0, by % all.length),
-];
-
-async function prepareDatabase(cluster: LoopbackCluster, primary: LoopbackInstance): Promise<void> {
-  const canLogIn = (): Promise<boolean> =>
-    connectAsApplication(primary.host, 10_000).then(
-      (client) => (client.destroy(), true),
-      () => false,
-    );
-  await waitUntil("the application account to accept logins", canLogIn);
-  await createExporterAccount(cluster);
-  await primary.sql("CREATE TABLE app.stock (id INT PRIMARY KEY, left_over INT)");
-  await primary.sql(
-    `INSERT INTO app.stock WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ${ROWS}) SELECT i, i FROM n`,
-  );
 }
 
 async function createTables(primary: LoopbackInstance, count: number): Promise<void> {
@@ -249,21 +215,6 @@ async function measureScrapes(
       ]),
     ),
   ];
-}
-
-/** Runs point queries on all clients and returns the statements per second. */
-async function measureReadThroughput(clients: readonly Connection[], ms: number): Promise<number> {
-  const until = performance.now() + ms;
-  const each = clients.map(async (client, at) => {
-    let count = 0;
-    while (performance.now() < until) {
-      await client.query(`SELECT left_over FROM stock WHERE id = ${1 + ((count * 7 + at) % ROWS)}`);
-      count += 1;
-    }
-    return count;
-  });
-  const counts = await Promise.all(each);
-  return (1_000 * counts.reduce((sum, count) => sum + count, 0)) / ms;
 }
 
 function buildThroughputRows(perSecond: ReadonlyMap<string, readonly number[]>): BenchmarkResultRow[] {

@@ -6,10 +6,10 @@ import { loadavg } from "node:os";
 import { BinlogClient, buildBinlogAccountStatements } from "../kit/clients/binlogClient";
 import { readPositiveNumberFromEnv } from "../kit/command/environment";
 import { reportCommandFailure } from "../kit/command/terminal";
-import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../kit/process/options";
+import { LOOPBACK_PORTS, type LoopbackInstance } from "../kit/process/cluster";
 import { sleep, waitUntil } from "../kit/waits";
 import { createWriterTable, UniqueIdWriter } from "../kit/clients/loopbackWriters";
+import { startRelaxedCluster } from "../kit/loopback/steps";
 
 async function measureWindowMs(primary: LoopbackInstance, user: string): Promise<number> {
   for (const statement of buildBinlogAccountStatements(user)) await primary.sql(statement);
@@ -24,12 +24,7 @@ async function measureWindowMs(primary: LoopbackInstance, user: string): Promise
 
 async function measure(performanceSchema: string, count: number): Promise<void> {
   const config = { performance_schema: performanceSchema };
-  const cluster = await LoopbackCluster.start({
-    ...RELAXED_FAILOVER_TIMING,
-    subnet: 141,
-    usesCachedData: true,
-    config,
-  });
+  const cluster = await startRelaxedCluster({ subnet: 141, config });
   let writer: UniqueIdWriter | undefined;
   try {
     const primary = await cluster.waitForPrimary();

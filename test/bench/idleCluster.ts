@@ -36,12 +36,8 @@ async function main(): Promise<void> {
   formatUsageTable(rows).forEach(printProgressLine);
   const path = writeBenchmarkResult({
     name: "quiet",
-    seed: null,
     rows,
-    lost: 0,
-    divergent: 0,
     falseFailovers,
-    faults: 0,
   });
   printCompletedStep(`term changes in ${minutes} min without load: ${falseFailovers}; results: ${path}`);
   if (falseFailovers > 0)

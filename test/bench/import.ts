@@ -100,10 +100,6 @@ async function main(): Promise<void> {
       name: "import",
       seed: SEED,
       rows,
-      lost: 0,
-      divergent: 0,
-      falseFailovers: 0,
-      faults: 0,
     });
     printCompletedStep(`results: ${path}`);
   } finally {

@@ -18,10 +18,11 @@ import {
   SANDBOX_TROUBLESHOOTING_HINTS,
   runTimedStep,
 } from "../kit/command/terminal";
-import { LoopbackCluster, connectAsApplication, type LoopbackInstance } from "../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../kit/process/options";
+import type { LoopbackInstance } from "../kit/process/cluster";
 import { applyLogsSpec, type ClusterLogsSpec } from "../kit/process/applyLogsSpec";
-import { sleep, waitUntil } from "../kit/waits";
+import { sleep } from "../kit/waits";
+import { startRelaxedCluster } from "../kit/loopback/steps";
+import { connectReaders, createStockTable, measureReadThroughput, rotate } from "./readLoad";
 
 const LOG_VARIANTS: Readonly<Record<string, ClusterLogsSpec>> = {
   none: undefined,
@@ -29,33 +30,16 @@ const LOG_VARIANTS: Readonly<Record<string, ClusterLogsSpec>> = {
   audit: { audit: true },
   "all statements": { general: true },
 };
-const CLIENTS = 8;
 const DIGESTS = 10_000;
 
 async function main(): Promise<void> {
   const rounds = readPositiveNumberFromEnv("ROUNDS", 20);
   const ms = readPositiveNumberFromEnv("MS", 2_000);
-  const cluster = await LoopbackCluster.start({
-    subnet: 58,
-    members: 1,
-    usesCachedData: true,
-    ...RELAXED_FAILOVER_TIMING,
-  });
+  const cluster = await startRelaxedCluster({ subnet: 58, members: 1 });
   try {
     const primary = await cluster.waitForPrimary();
-    const canLogIn = (): Promise<boolean> =>
-      connectAsApplication(primary.host, 10_000).then(
-        (client) => (client.destroy(), true),
-        () => false,
-      );
-    await waitUntil("the application account to accept logins", canLogIn);
-    await primary.sql("CREATE TABLE app.stock (id INT PRIMARY KEY, left_over INT)");
-    await primary.sql(
-      `INSERT INTO app.stock WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 900) SELECT i, i FROM n`,
-    );
-    const clients = await Promise.all(
-      Array.from({ length: CLIENTS }, () => connectAsApplication(primary.host, 10_000)),
-    );
+    await createStockTable(primary);
+    const clients = await connectReaders(primary);
     const perSecond = new Map(Object.keys(LOG_VARIANTS).map((name) => [name, [] as number[]]));
     for (let round = 0; round < rounds; round += 1)
       for (const [name, logs] of rotate(Object.entries(LOG_VARIANTS), round)) {
@@ -70,8 +54,7 @@ async function main(): Promise<void> {
       ...buildThroughputRows(perSecond),
       ...(await runTimedStep(`polling ${DIGESTS} digests`, () => measureDigestPolls(primary, clients[0]))),
     ];
-    const none = { lost: 0, divergent: 0, falseFailovers: 0, faults: 0 };
-    const path = writeBenchmarkResult({ name: "logs", seed: null, rows, ...none });
+    const path = writeBenchmarkResult({ name: "logs", rows });
     publishBenchmarkResult("logs");
     printCompletedStep(
       `${rows.map(({ row: name, p50, unit }) => `${name}: ${p50} ${unit}`).join("; ")}; results: ${path}`,
@@ -79,26 +62,6 @@ async function main(): Promise<void> {
   } finally {
     await cluster.close();
   }
-}
-
-const rotate = <T>(all: readonly T[], by: number): T[] => [
-  ...all.slice(by % all.length),
-  ...all.slice(0, by % all.length),
-];
-
-/** Runs point queries on all clients and returns the statements per second. */
-async function measureReadThroughput(clients: readonly Connection[], ms: number): Promise<number> {
-  const until = performance.now() + ms;
-  const each = clients.map(async (client, at) => {
-    let count = 0;
-    while (performance.now() < until) {
-      await client.query(`SELECT left_over FROM stock WHERE id = ${1 + ((count * 7 + at) % 900)}`);
-      count += 1;
-    }
-    return count;
-  });
-  const counts = await Promise.all(each);
-  return (1_000 * counts.reduce((sum, count) => sum + count, 0)) / ms;
 }
 
 function buildThroughputRows(perSecond: ReadonlyMap<string, readonly number[]>): BenchmarkResultRow[] {

@@ -162,9 +162,8 @@ function reportResults(
   ];
   console.log(`${count} users`);
   for (const [what, unit, value] of results) console.log(`  ${what}: ${value.toFixed(1)} ${unit}`.trimEnd());
-  const none = { seed: null, lost: 0, divergent: 0, falseFailovers: 0, faults: 0 };
   const rows = results.flatMap(([what, unit, value]) => summariseMeasurements(what, unit, [value]));
-  printCompletedStep(`results: ${writeBenchmarkResult({ name: "many-users", ...none, rows })}`);
+  printCompletedStep(`results: ${writeBenchmarkResult({ name: "many-users", rows })}`);
 }
 
 main().catch((cause: unknown) => reportCommandFailure(cause, SANDBOX_TROUBLESHOOTING_HINTS));

@@ -32,15 +32,9 @@ const LOADS: Record<"scale-out" | "large-commits", (primary: string) => Promise<
 };
 
 async function scaleOutAndIn(): Promise<void> {
+  const { namespace, name } = CLUSTER;
   for (const instances of [5, 3]) {
-    await kubectl([
-      "-n",
-      CLUSTER.namespace,
-      "scale",
-      "mysqlcluster",
-      CLUSTER.name,
-      `--replicas=${instances}`,
-    ]);
+    await kubectl(["-n", namespace, "scale", "mysqlcluster", name, `--replicas=${instances}`]);
     await waitForHealthyCluster(CLUSTER, { deadlineMs: DEADLINE_MS, instances });
   }
 }

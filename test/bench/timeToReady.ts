@@ -34,7 +34,6 @@ async function main(): Promise<void> {
     times.push(await measureCreation({ namespace: `ready-time-${i}`, name: "shop" }));
   const path = writeBenchmarkResult({
     name: "ready-time",
-    seed: null,
     rows: [
       ...summariseMeasurements(
         "apply to Ready",
@@ -47,10 +46,6 @@ async function main(): Promise<void> {
         times.map(({ healthyMs }) => healthyMs),
       ),
     ],
-    lost: 0,
-    divergent: 0,
-    falseFailovers: 0,
-    faults: 0,
   });
   printCompletedStep(`results: ${path}`);
 }

@@ -160,7 +160,7 @@ function publishCost(perSecond: ReadonlyMap<TopologyVariant, readonly number[]>)
       ...summariseMeasurements(`${variant}: commits / raft`, "ratio", ratios),
     ];
   });
-  publish({ name: "topologies-cost", rows, faults: 0, lost: 0, divergent: 0, falseFailovers: 0 });
+  publish({ name: "topologies-cost", rows });
 }
 
 function publishDowntime(
@@ -186,7 +186,7 @@ function publishDowntime(
 }
 
 function publish(result: Omit<BenchmarkMeasurements, "seed">): void {
-  const path = writeBenchmarkResult({ ...result, seed: null });
+  const path = writeBenchmarkResult({ ...result });
   // A partial run must not replace the published results of a full run.
   if (!process.env["FORM_ROWS"] && !process.env["VARIANTS"]) publishBenchmarkResult(result.name);
   for (const { row: name, p50, max, n, unit } of result.rows)

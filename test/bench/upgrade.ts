@@ -107,16 +107,8 @@ async function loadReleaseImages(checkout: string): Promise<void> {
 async function addProxy(): Promise<void> {
   await loadHaproxyImage();
   const patch = JSON.stringify({ spec: { proxy: { type: "haproxy", instances: PROXIES } } });
-  await kubectl([
-    "-n",
-    CLUSTER.namespace,
-    "patch",
-    "mysqlcluster",
-    CLUSTER.name,
-    "--type=merge",
-    "-p",
-    patch,
-  ]);
+  const { namespace, name } = CLUSTER;
+  await kubectl(["-n", namespace, "patch", "mysqlcluster", name, "--type=merge", "-p", patch]);
   await waitForReadyProxyPods(CLUSTER, PROXIES, HEALTHY_TIMEOUT_MS);
 }
 

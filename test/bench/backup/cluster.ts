@@ -13,11 +13,10 @@ import {
 import {
   TEST_MYSQL_ACCOUNTS,
   LoopbackCluster,
-  connectAsApplication,
   LOOPBACK_PORTS,
   type LoopbackInstance,
 } from "../../kit/process/cluster";
-import { waitUntil } from "../../kit/waits";
+import { initialiseCluster } from "../../kit/loopback/steps";
 
 /** The memory settings of a 1 GiB pod. Clones between members have no rate limit. */
 export const BENCHMARK_MYSQL_OPTIONS = {
@@ -128,12 +127,8 @@ export async function startSingleInstance(
     usesCachedData: true,
   });
   try {
-    const primary = await cluster.waitForPrimary({ limitMs: START_TIMEOUT_MS });
-    await cluster.putIntent({ initialised: true });
-    await waitUntil("the application account to accept logins", async () => {
-      (await connectAsApplication(primary.host)).destroy();
-      return true;
-    });
+    const primary = await initialiseCluster(cluster, START_TIMEOUT_MS);
+    await primary.waitForApplicationLogin();
     return { cluster, primary };
   } catch (error) {
     await cluster.close();

@@ -25,11 +25,11 @@ import {
   prepareRestoreJobConfig,
   startBackupJobProcess,
 } from "../../kit/backup/backupJob";
-import { LoopbackCluster, TEST_MYSQL_ACCOUNTS, type LoopbackInstance } from "../../kit/process/cluster";
+import { type LoopbackCluster, TEST_MYSQL_ACCOUNTS, type LoopbackInstance } from "../../kit/process/cluster";
 import { installMysqlPackage } from "../../kit/process/mysqlPackage";
-import { RELAXED_FAILOVER_TIMING } from "../../kit/process/options";
 import { createSeededRandom } from "../../kit/random";
 import { profileJob, type JobProfile } from "./jobProfile";
+import { initialiseCluster, startRelaxedCluster } from "../../kit/loopback/steps";
 
 const MIB = 2 ** 20;
 const SEED = 1;
@@ -228,16 +228,9 @@ function printResults(rows: readonly BenchmarkResultRow[]): void {
 async function main(): Promise<void> {
   await installMysqlPackage();
   const config = { innodb_buffer_pool_size: "512M", innodb_redo_log_capacity: "256M" };
-  const cluster = await LoopbackCluster.start({
-    ...RELAXED_FAILOVER_TIMING,
-    config,
-    subnet: 235,
-    members: 1,
-    usesCachedData: true,
-  });
+  const cluster = await startRelaxedCluster({ config, subnet: 235, members: 1 });
   try {
-    const primary = await cluster.waitForPrimary({ limitMs: 300_000 });
-    await cluster.putIntent({ initialised: true });
+    const primary = await initialiseCluster(cluster, 300_000);
     const { term } = await primary.status();
     const rows = await measure(new OrdersCluster(cluster, primary));
     const falseFailovers = (await primary.status()).term - term;
@@ -245,10 +238,7 @@ async function main(): Promise<void> {
       name: "differential",
       seed: SEED,
       rows,
-      lost: 0,
-      divergent: 0,
       falseFailovers,
-      faults: 0,
     });
     publishBenchmarkResult("differential");
     printResults(rows);

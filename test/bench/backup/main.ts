@@ -68,13 +68,11 @@ async function measureReplay(archiveS: number): Promise<void> {
     const ratios = applied.map((rate, round) => rate / (written[round] ?? NaN));
     writeBenchmarkResult({
       name: "backup-replay",
-      seed: null,
       rows: [
         ...summariseMeasurements("written while archived", "1/s", written),
         ...summariseMeasurements("applied from the archive", "1/s", applied),
         ...summariseMeasurements("archive applied / written", "ratio", ratios),
       ],
-      faults: 0,
       ...(await compareReplicaWithPrimary(subject)),
       falseFailovers: (await subject.primary.status()).term - term,
     });
@@ -120,9 +118,7 @@ async function measureAllSizes(archiveS: number): Promise<void> {
     // Publishes after each size, so that an interrupted run keeps its results.
     writeBenchmarkResult({
       name: "backup",
-      seed: null,
       rows: all.flatMap(buildBackupResultRows),
-      faults: 0,
       ...totals,
     });
     publishBenchmarkResult("backup");

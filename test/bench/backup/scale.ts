@@ -99,11 +99,7 @@ export async function measureAtScale(dimension: string): Promise<void> {
     const falseFailovers = (await primary.status()).term - term;
     writeBenchmarkResult({
       name,
-      seed: null,
       rows: run.resultRows,
-      faults: 0,
-      lost: 0,
-      divergent: 0,
       falseFailovers,
     });
     publishBenchmarkResult(name);

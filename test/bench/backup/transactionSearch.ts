@@ -22,11 +22,11 @@ import {
   reportCommandFailure,
   runTimedStep,
 } from "../../kit/command/terminal";
-import { LoopbackCluster, TEST_MYSQL_ACCOUNTS, type LoopbackInstance } from "../../kit/process/cluster";
+import { type LoopbackCluster, TEST_MYSQL_ACCOUNTS, type LoopbackInstance } from "../../kit/process/cluster";
 import { buildMysqlProgramCommand } from "../../kit/process/mysqlPackage";
-import { RELAXED_FAILOVER_TIMING } from "../../kit/process/options";
 import { runTransactionsCommand } from "../../kit/backup/transactionSearch";
 import { listProcessTree, readAnonymousMemory, readProcFile } from "./jobProfile";
+import { initialiseCluster, startRelaxedCluster } from "../../kit/loopback/steps";
 
 const MIB = 2 ** 20;
 const ROWS = 10_000;
@@ -95,8 +95,7 @@ async function measureMysqlbinlog(member: LoopbackInstance): Promise<number> {
 }
 
 async function measure(cluster: LoopbackCluster, mib: number, rounds: number): Promise<BenchmarkResultRow[]> {
-  const member = await cluster.waitForPrimary({ limitMs: 120_000 });
-  await cluster.putIntent({ initialised: true });
+  const member = await initialiseCluster(cluster, 120_000);
   const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
   const session = await createConnection({
     socketPath: join(member.directory, "run/mysqld.sock"),
@@ -145,17 +144,11 @@ async function measure(cluster: LoopbackCluster, mib: number, rounds: number): P
 
 async function main(): Promise<void> {
   const [mib, rounds] = [readPositiveNumberFromEnv("MIB", 1_024), readPositiveNumberFromEnv("ROUNDS", 2)];
-  const cluster = await LoopbackCluster.start({
-    subnet: 152,
-    usesCachedData: true,
-    members: 1,
-    ...RELAXED_FAILOVER_TIMING,
-  });
+  const cluster = await startRelaxedCluster({ subnet: 152, members: 1 });
   const rows = await measure(cluster, mib, rounds).finally(() => cluster.close());
   const cells = rows.map(({ row, unit, n, p50, max }) => [row, unit, String(n), String(p50), String(max)]);
   formatTextTable(["", "unit", "n", "median", "max"], cells).forEach(printProgressLine);
-  const totals = { lost: 0, divergent: 0, falseFailovers: 0, faults: 0 };
-  printCompletedStep(writeBenchmarkResult({ name: "transaction-search", seed: null, rows, ...totals }));
+  printCompletedStep(writeBenchmarkResult({ name: "transaction-search", rows }));
 }
 
 main().catch((error: unknown) => reportCommandFailure(error, ["Check the output above."]));

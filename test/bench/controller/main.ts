@@ -50,10 +50,6 @@ async function main(): Promise<void> {
     name: "controller",
     seed,
     rows,
-    lost: 0,
-    divergent: 0,
-    falseFailovers: 0,
-    faults: 0,
   });
   publishBenchmarkResult("controller");
   printProgressLine(`${path}, docs/figures/controller.json`);

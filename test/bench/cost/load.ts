@@ -7,15 +7,11 @@ import { createInterface } from "node:readline";
 import { performance } from "node:perf_hooks";
 import { createConnection, type Connection } from "mysql2/promise";
 import { computePercentiles, type Percentiles } from "../../kit/command/percentiles";
+import type { ApplicationCredentials } from "../../kit/clients/member";
 
-export interface WriteLoadRequest {
+export interface WriteLoadRequest extends ApplicationCredentials {
   readonly host: string;
   readonly port: number;
-  readonly user: string;
-  readonly password: string;
-  readonly database: string;
-  /** The CA certificate, in PEM format. */
-  readonly ca: string;
   readonly writers: number;
   /** Warm-up time for connections and caches, which is excluded from the result. */
   readonly warmUpMs: number;

@@ -180,8 +180,7 @@ function buildResultRows(samples: readonly ThroughputSample[]): BenchmarkResultR
 }
 
 function publish(rows: readonly BenchmarkResultRow[]): void {
-  const none = { lost: 0, divergent: 0, falseFailovers: 0, faults: 0 };
-  const path = writeBenchmarkResult({ name: "cost", seed: null, rows, ...none });
+  const path = writeBenchmarkResult({ name: "cost", rows });
   publishBenchmarkResult("cost");
   const cells = rows.map((one) => [one.row, one.unit, ...[one.n, one.p50, one.max].map(String)]);
   for (const line of formatTextTable(["", "unit", "n", "p50", "max"], cells, [2, 3, 4]))

@@ -73,12 +73,7 @@ function publish(rates: BySetup<readonly number[]>): void {
   ];
   writeBenchmarkResult({
     name: "sysbench",
-    seed: null,
     rows,
-    lost: 0,
-    divergent: 0,
-    falseFailovers: 0,
-    faults: 0,
   });
   publishBenchmarkResult("sysbench");
   for (const { row, p50, n } of rows) printProgressLine(`${row}: ${p50} (median of ${n})`);

@@ -1,9 +1,10 @@
 /** Lists the pods of a baseline and queries their MySQL servers by pod IP address. */
-import { createConnection, type Connection, type RowDataPacket } from "mysql2/promise";
+import type { Connection, RowDataPacket } from "mysql2/promise";
 import { getSandboxKubeClient } from "../../kit/cluster/read";
 import type { KubeObject } from "../../../lib/kube/objects";
 import { BASELINE_ADMIN_USER, BASELINE_MYSQL_PORT, type BaselineClusterRef } from "./config";
 import { buildBaselinePodLabels } from "./manifests";
+import { openConnection } from "../../kit/process/query";
 
 export interface BaselinePod {
   readonly name: string;
@@ -81,12 +82,10 @@ export class BaselineMemberSession {
     this.connection = undefined;
   }
 
-  private async open(connectTimeout: number): Promise<Connection> {
+  private open(connectTimeout: number): Promise<Connection> {
     const { password, ca } = this.credentials;
     const user = BASELINE_ADMIN_USER;
     const access = { host: this.ip, port: BASELINE_MYSQL_PORT, user, password, ssl: { ca }, connectTimeout };
-    const connection = await createConnection(access);
-    connection.on("error", () => undefined); // The next query reports it.
-    return connection;
+    return openConnection(access);
   }
 }

@@ -53,12 +53,7 @@ function record(name: string, unit: string, value: number, verdict = ""): void {
   const rows = [...measurements].flatMap(([row, one]) => summariseMeasurements(row, one.unit, one.values));
   writeBenchmarkResult({
     name: "migration",
-    seed: null,
     rows,
-    lost: 0,
-    divergent: 0,
-    falseFailovers: 0,
-    faults: 0,
   });
 }
 

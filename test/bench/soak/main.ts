@@ -93,12 +93,10 @@ async function reportResults({ resultRows, writers, falseFailovers, minutes }: S
   const { length: divergent } = dataCheck.divergent;
   const path = writeBenchmarkResult({
     name: "soak",
-    seed: null,
     rows: resultRows,
     lost,
     divergent,
     falseFailovers,
-    faults: 0,
   });
   publishBenchmarkResult("soak");
   if (!isDataConsistent(dataCheck)) throw new Error(formatConsistencyReport(dataCheck));

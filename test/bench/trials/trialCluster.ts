@@ -1,17 +1,12 @@
 /** The interface that failover trials use to control a three-member cluster behind a Service. */
-import type { InstanceDataSnapshot } from "../../kit/clients/member";
+import type { InstanceDataSnapshot, ApplicationCredentials } from "../../kit/clients/member";
 import type { PrimaryAndTerm } from "../../kit/faults/incident";
 import type { InjectedFault } from "../../kit/faults/names";
 import type { OutagePhaseBoundary } from "./phases";
 import type { TrialClusterName, FailoverTrialFault } from "./scenarios";
 
-export interface ClientConnectionOptions {
+export interface ClientConnectionOptions extends ApplicationCredentials {
   readonly host: string;
-  readonly user: string;
-  readonly password: string;
-  readonly database: string;
-  /** The CA that signed the server certificates, in PEM format. */
-  readonly ca: string;
 }
 
 /** Polling more often would take CPU from the member that is rejoining. */

@@ -17,10 +17,10 @@ import {
   SANDBOX_TROUBLESHOOTING_HINTS,
 } from "../../kit/command/terminal";
 import { countDiskReads, copyPageList, makePrimary, rebuildTableLocally } from "./instances";
-import { LoopbackCluster, type LoopbackInstance } from "../../kit/process/cluster";
-import { RELAXED_FAILOVER_TIMING } from "../../kit/process/options";
+import type { LoopbackCluster, LoopbackInstance } from "../../kit/process/cluster";
 import { createSeededRandom, type RandomNumberSource } from "../../kit/random";
 import { sleep, waitUntil } from "../../kit/waits";
+import { initialiseCluster, startRelaxedCluster } from "../../kit/loopback/steps";
 
 /** At 15 rows per page, these fill at least four times the buffer pool. */
 const ROWS = 246_400;
@@ -100,16 +100,10 @@ async function main(): Promise<void> {
     innodb_buffer_pool_size: POOL_SIZE,
     innodb_redo_log_capacity: "256M",
   };
-  const cluster = await LoopbackCluster.start({
-    subnet: 171,
-    usesCachedData: true,
-    config,
-    ...RELAXED_FAILOVER_TIMING,
-  });
+  const cluster = await startRelaxedCluster({ subnet: 171, config });
   const rows: BenchmarkResultRow[] = [];
   try {
-    const primary = await cluster.waitForPrimary({ limitMs: 300_000 });
-    await cluster.putIntent({ initialised: true });
+    const primary = await initialiseCluster(cluster, 300_000);
     const measure = async (
       target: LoopbackInstance,
       workload: Workload,
@@ -167,10 +161,6 @@ async function main(): Promise<void> {
     name: "warm-cache",
     seed: 1,
     rows,
-    lost: 0,
-    divergent: 0,
-    falseFailovers: 0,
-    faults: 0,
   });
   publishBenchmarkResult("warm-cache");
   printCompletedStep(`results: ${path}`);

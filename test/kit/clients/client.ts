@@ -11,7 +11,7 @@ import { connect as connectTcp, type Socket } from "node:net";
 import { createInterface } from "node:readline";
 import tls from "node:tls";
 import { createConnection, type Connection, type QueryError } from "mysql2";
-import { WRITE_LOAD_TABLE } from "./member";
+import { WRITE_LOAD_TABLE, type ApplicationCredentials } from "./member";
 import {
   CLIENT_TIMEOUT_CODE,
   formatConnectionLogLine,
@@ -47,15 +47,10 @@ export interface ConnectionPoolSettings {
 }
 
 /** The first input line. It includes the first assignment, which starts immediately. */
-export interface WriterProcessSettings extends WriterAssignment {
+export interface WriterProcessSettings extends WriterAssignment, ApplicationCredentials {
   /** Tried in turn: a Service's address, or those of the pods. */
   readonly hosts: readonly string[];
   readonly port: number;
-  readonly user: string;
-  readonly password: string;
-  readonly database: string;
-  /** The CA that must have signed the server's certificate, in PEM format. */
-  readonly ca: string;
   /** Colon-separated TLS curves in order of preference. Defaults to the host's OpenSSL configuration. */
   readonly curves?: string;
   /** The think time between a writer's commits, which avoids overloading the machine. */

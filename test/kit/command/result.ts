@@ -45,14 +45,25 @@ export function summariseMeasurements(
   return found === undefined ? [] : [{ row: name, unit, ...found }];
 }
 
-/** A result before it is written. Set `machine` only if the benchmark ran on another machine. */
-export type BenchmarkMeasurements = Omit<BenchmarkResult, "machine" | "commit"> & {
-  readonly machine?: string;
-};
+/**
+ * A result before it is written. The seed defaults to null and the counts to 0. Set `machine` only if the
+ * benchmark ran on another machine.
+ */
+export type BenchmarkMeasurements = Pick<BenchmarkResult, "name" | "rows"> &
+  Partial<Omit<BenchmarkResult, "commit">>;
 
 /** Writes out/<name>.json and returns its path from the checkout's root. */
 export function writeBenchmarkResult(result: BenchmarkMeasurements): string {
-  const { name, commits, seed, rows, lost, divergent, falseFailovers, faults } = result;
+  const {
+    name,
+    commits,
+    seed = null,
+    rows,
+    lost = 0,
+    divergent = 0,
+    falseFailovers = 0,
+    faults = 0,
+  } = result;
   const contents: BenchmarkResult = {
     name,
     machine: result.machine ?? describeHostMachine(),

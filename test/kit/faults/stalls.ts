@@ -11,12 +11,8 @@ import { requestSwitchover } from "../process/switchover";
 import { mergeMemberLogs } from "../process/timeline";
 import { sleep, waitUntil } from "../waits";
 import { getInstanceLink } from "./namespaces";
-import {
-  NO_DATA_LOSS,
-  checkDataIntegrity,
-  createWriterTable,
-  runFaultUnderWrites,
-} from "../clients/loopbackWriters";
+import { NO_DATA_LOSS, checkDataIntegrity, runFaultUnderWrites } from "../clients/loopbackWriters";
+import { initialiseForWriters } from "../loopback/steps";
 
 /** Longer than the lease and the election timeout, and shorter than the limit of a suspension. */
 export const SHORT_STALL_MS = 1_500;
@@ -31,9 +27,7 @@ export async function startWritableCluster(options: LoopbackClusterOptions): Pro
     if (task.result?.state === "fail") saveMergedLog(cluster, task.name);
     await cluster.close();
   });
-  await cluster.waitForPrimary();
-  await cluster.putIntent({ initialised: true });
-  await createWriterTable(cluster);
+  await initialiseForWriters(cluster);
   await cluster.waitForVoters(cluster.instances.map(({ name }) => name));
   return cluster;
 }

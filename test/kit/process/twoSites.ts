@@ -3,12 +3,11 @@ import { parseSiteResponse } from "../../../lib/agentClient/parseResponses";
 import type { SourceClusterIntent, WriterRoleRequest, SiteReplicationStatus } from "../../../api/wire/site";
 import type { SitePrimaryClient } from "../../../capabilities/core/lookups/siteClients";
 import { switchOverSites } from "../../../capabilities/failover/sites/siteSwitchover";
-import { LoopbackService } from "../applications/service";
-import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "./cluster";
-import { RELAXED_FAILOVER_TIMING } from "./options";
+import type { LoopbackCluster, LoopbackInstance } from "./cluster";
 import { startLinkBetweenClusters } from "./siteLink";
 import { waitUntil } from "../waits";
 import { createWriterTable } from "../clients/loopbackWriters";
+import { initialiseCluster, openPrimaryService, startRelaxedCluster } from "../loopback/steps";
 
 export type TestSiteName = "a" | "b";
 export const getOtherSite = (site: TestSiteName): TestSiteName => (site === "a" ? "b" : "a");
@@ -29,25 +28,15 @@ export class TwoSiteHarness {
   /** Starts site b as a standby of site a, which has the writers' table. */
   async start(members: Readonly<Record<TestSiteName, number>>): Promise<void> {
     const { clusters, subnet } = this;
-    const common = { usesCachedData: true, ...RELAXED_FAILOVER_TIMING };
-    clusters.a = await LoopbackCluster.start({
-      ...common,
-      members: members.a,
-      subnet,
-      clusterId: SITE_CLUSTER_IDS.a,
-    });
+    clusters.a = await startRelaxedCluster({ members: members.a, subnet, clusterId: SITE_CLUSTER_IDS.a });
     const site = { ...this.getSourceSettings("b"), begins: true };
-    clusters.b = await LoopbackCluster.start({
-      ...common,
+    clusters.b = await startRelaxedCluster({
       members: members.b,
       subnet: subnet + 1,
       clusterId: SITE_CLUSTER_IDS.b,
       site,
     });
-    for (const cluster of Object.values(clusters)) {
-      await cluster.waitForPrimary({ limitMs: SITE_WAIT_TIMEOUT_MS });
-      await cluster.putIntent({ initialised: true });
-    }
+    for (const cluster of Object.values(clusters)) await initialiseCluster(cluster, SITE_WAIT_TIMEOUT_MS);
     await createWriterTable(clusters.a);
     await this.link("b");
     await this.link("a");
@@ -69,16 +58,9 @@ export class TwoSiteHarness {
   /** Starts the link through which this site replicates from the other. */
   async link(site: TestSiteName): Promise<void> {
     const [sourceCluster, replicaCluster] = [this.clusters[getOtherSite(site)], this.clusters[site]];
-    const primaryService = await LoopbackService.open(async () => {
-      const endpoint = await sourceCluster.endpoint();
-      return endpoint && { host: endpoint.ip, port: LOOPBACK_PORTS.mysql };
-    });
-    const job = startLinkBetweenClusters({
-      sourceCluster,
-      primaryService,
-      replicaCluster,
-      port: this.getSourceSettings(site).port,
-    });
+    const primaryService = await openPrimaryService(sourceCluster);
+    const { port } = this.getSourceSettings(site);
+    const job = startLinkBetweenClusters({ sourceCluster, primaryService, replicaCluster, port });
     this.links.set(site, async () => {
       primaryService.close();
       job.child.kill("SIGKILL");

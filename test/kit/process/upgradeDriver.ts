@@ -14,12 +14,11 @@ import { buildSampleCluster, buildSamplePrimarySlice } from "../controller/fakes
 import { OperationTestHarness } from "../controller/operationHarness";
 import { LoopbackAccountsController } from "./accountsController";
 import { startBackupJobProcess, writeMysqldWrapperScript } from "../backup/backupJob";
-import { LOOPBACK_PORTS, LoopbackCluster, type LoopbackInstance } from "./cluster";
+import { LOOPBACK_PORTS, type LoopbackCluster, type LoopbackInstance } from "./cluster";
 import { createLoopbackAgentClient } from "./controllerAgents";
 import { prepareMysqlPackage } from "./mysqlPackage";
-import { RELAXED_FAILOVER_TIMING } from "./options";
 import { sleep, waitUntil } from "../waits";
-import { createWriterTable } from "../clients/loopbackWriters";
+import { initialiseForWriters, startRelaxedCluster } from "../loopback/steps";
 
 const LIMIT_MS = 500_000;
 
@@ -34,13 +33,9 @@ export class UpgradeDriver {
 
   /** The cluster has the table `app.sales` with the row 1. */
   static async start(subnet: number, spec: MySQLClusterSpec = {}): Promise<UpgradeDriver> {
-    const driver = new UpgradeDriver(
-      await LoopbackCluster.start({ subnet, usesCachedData: true, ...RELAXED_FAILOVER_TIMING }),
-    );
+    const driver = new UpgradeDriver(await startRelaxedCluster({ subnet }));
     const { cluster, harness } = driver;
-    await driver.waitForPrimary();
-    await cluster.putIntent({ initialised: true });
-    await createWriterTable(cluster);
+    await initialiseForWriters(cluster, LIMIT_MS);
     await driver.runOnPrimary("CREATE TABLE app.sales (id INT PRIMARY KEY) SELECT 1 id");
     harness.dependencies = { ...harness.dependencies, agents: createLoopbackAgentClient(cluster) };
     const annotations = {
