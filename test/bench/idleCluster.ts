@@ -34,11 +34,7 @@ async function main(): Promise<void> {
   const falseFailovers = getPrimaryAndTerm(end).term - getPrimaryAndTerm(start).term;
   const rows = buildUsageRows(series);
   formatUsageTable(rows).forEach(printProgressLine);
-  const path = writeBenchmarkResult({
-    name: "quiet",
-    rows,
-    falseFailovers,
-  });
+  const path = writeBenchmarkResult({ name: "quiet", rows, falseFailovers });
   printCompletedStep(`term changes in ${minutes} min without load: ${falseFailovers}; results: ${path}`);
   if (falseFailovers > 0)
     throw new Error(`the idle cluster held ${formatCount(falseFailovers, "election")}; check the agent logs`);

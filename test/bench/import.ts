@@ -96,11 +96,7 @@ async function main(): Promise<void> {
       ...summariseMeasurements("import / piped", "ratio", ratios),
     ];
     printCompletedStep(`import / piped, n=${rounds}: ${ratios.map((ratio) => ratio.toFixed(2)).join(", ")}`);
-    const path = writeBenchmarkResult({
-      name: "import",
-      seed: SEED,
-      rows,
-    });
+    const path = writeBenchmarkResult({ name: "import", seed: SEED, rows });
     printCompletedStep(`results: ${path}`);
   } finally {
     rmSync(directory, { recursive: true });

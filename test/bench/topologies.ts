@@ -185,8 +185,8 @@ function publishDowntime(
     throw new Error("acknowledged rows were lost in a topology whose commits wait for other members");
 }
 
-function publish(result: Omit<BenchmarkMeasurements, "seed">): void {
-  const path = writeBenchmarkResult({ ...result });
+function publish(result: BenchmarkMeasurements): void {
+  const path = writeBenchmarkResult(result);
   // A partial run must not replace the published results of a full run.
   if (!process.env["FORM_ROWS"] && !process.env["VARIANTS"]) publishBenchmarkResult(result.name);
   for (const { row: name, p50, max, n, unit } of result.rows)

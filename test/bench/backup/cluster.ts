@@ -70,7 +70,6 @@ export class BackupBenchmarkCluster {
     return { kind: "directory", path: join(this.cluster.directory, "store") };
   }
 
-  /** The target directory of restores. */
   get restoreDirectory(): string {
     return join(this.cluster.directory, "volume");
   }

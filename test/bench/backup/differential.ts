@@ -234,12 +234,7 @@ async function main(): Promise<void> {
     const { term } = await primary.status();
     const rows = await measure(new OrdersCluster(cluster, primary));
     const falseFailovers = (await primary.status()).term - term;
-    writeBenchmarkResult({
-      name: "differential",
-      seed: SEED,
-      rows,
-      falseFailovers,
-    });
+    writeBenchmarkResult({ name: "differential", seed: SEED, rows, falseFailovers });
     publishBenchmarkResult("differential");
     printResults(rows);
   } finally {

@@ -116,11 +116,7 @@ async function measureAllSizes(archiveS: number): Promise<void> {
       await subject.cluster.close();
     }
     // Publishes after each size, so that an interrupted run keeps its results.
-    writeBenchmarkResult({
-      name: "backup",
-      rows: all.flatMap(buildBackupResultRows),
-      ...totals,
-    });
+    writeBenchmarkResult({ name: "backup", rows: all.flatMap(buildBackupResultRows), ...totals });
     publishBenchmarkResult("backup");
   }
   printResults(all);

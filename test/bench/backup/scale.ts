@@ -97,11 +97,7 @@ export async function measureAtScale(dimension: string): Promise<void> {
     await run.buildReplica();
     const name = `backup-${dimension}`;
     const falseFailovers = (await primary.status()).term - term;
-    writeBenchmarkResult({
-      name,
-      rows: run.resultRows,
-      falseFailovers,
-    });
+    writeBenchmarkResult({ name, rows: run.resultRows, falseFailovers });
     publishBenchmarkResult(name);
     printCompletedStep(`every copy matches its source; docs/figures/${name}.json`);
   } finally {

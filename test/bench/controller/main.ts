@@ -46,11 +46,7 @@ async function main(): Promise<void> {
       rows.push(...(await compareWithBaseline(current, options, { seed, baseline })));
   }
   rows.push(...computeGrowthRatios(rows, sizes));
-  const path = writeBenchmarkResult({
-    name: "controller",
-    seed,
-    rows,
-  });
+  const path = writeBenchmarkResult({ name: "controller", seed, rows });
   publishBenchmarkResult("controller");
   printProgressLine(`${path}, docs/figures/controller.json`);
 }

@@ -18,7 +18,6 @@ import type { AuditEvent } from "../../kit/apiserver/start";
 
 export interface ControllerBenchmarkOptions {
   readonly clusterCount: number;
-  /** The duration of the idle measurement. */
   readonly idleMs: number;
   readonly changeCount: number;
 }

@@ -19,9 +19,7 @@ export interface WriteLoadRequest extends ApplicationCredentials {
 }
 
 export interface WriteLoadResult {
-  /** Commits per second. */
   readonly commitsPerSecond: number;
-  /** Commit latency in milliseconds. */
   readonly latencyMs: Percentiles;
 }
 

@@ -1,7 +1,6 @@
 /** Schedules the rounds of a throughput comparison and computes its ratios. */
 
 export interface ThroughputSample {
-  /** The name of the measured setup. */
   readonly setupName: string;
   readonly writers: number;
   readonly round: number;

@@ -71,10 +71,7 @@ function publish(rates: BySetup<readonly number[]>): void {
     ...SETUP_NAMES.flatMap((name) => summariseMeasurements(`${name}: transactions`, "1/s", rates[name])),
     ...summariseMeasurements("porpoise / semi-sync", "ratio", ratios),
   ];
-  writeBenchmarkResult({
-    name: "sysbench",
-    rows,
-  });
+  writeBenchmarkResult({ name: "sysbench", rows });
   publishBenchmarkResult("sysbench");
   for (const { row, p50, n } of rows) printProgressLine(`${row}: ${p50} (median of ${n})`);
 }

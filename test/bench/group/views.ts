@@ -10,7 +10,6 @@ export interface GroupMemberRow {
 }
 
 export interface ReportedGroupView {
-  /** The name of the reporting member. */
   readonly reporter: string;
   readonly members: readonly GroupMemberRow[];
   /** True if the reporting member accepts writes. */

@@ -51,10 +51,7 @@ function record(name: string, unit: string, value: number, verdict = ""): void {
   printProgressLine(`${name}: ${Number(value.toFixed(2))} ${unit}${verdict}`);
   measurements.set(name, { unit, values: [...(measurements.get(name)?.values ?? []), value] });
   const rows = [...measurements].flatMap(([row, one]) => summariseMeasurements(row, one.unit, one.values));
-  writeBenchmarkResult({
-    name: "migration",
-    rows,
-  });
+  writeBenchmarkResult({ name: "migration", rows });
 }
 
 function recordUsage(name: string, { seconds, utilisation, cpuSeconds }: ProcessUsage): void {

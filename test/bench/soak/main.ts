@@ -91,13 +91,7 @@ async function reportResults({ resultRows, writers, falseFailovers, minutes }: S
   formatUsageTable(resultRows).forEach(printProgressLine);
   const { length: lost } = dataCheck.lost;
   const { length: divergent } = dataCheck.divergent;
-  const path = writeBenchmarkResult({
-    name: "soak",
-    rows: resultRows,
-    lost,
-    divergent,
-    falseFailovers,
-  });
+  const path = writeBenchmarkResult({ name: "soak", rows: resultRows, lost, divergent, falseFailovers });
   publishBenchmarkResult("soak");
   if (!isDataConsistent(dataCheck)) throw new Error(formatConsistencyReport(dataCheck));
   printCompletedStep(formatConsistencyReport(dataCheck));

@@ -157,11 +157,7 @@ async function main(): Promise<void> {
   } finally {
     await cluster.close();
   }
-  const path = writeBenchmarkResult({
-    name: "warm-cache",
-    seed: 1,
-    rows,
-  });
+  const path = writeBenchmarkResult({ name: "warm-cache", seed: 1, rows });
   publishBenchmarkResult("warm-cache");
   printCompletedStep(`results: ${path}`);
 }

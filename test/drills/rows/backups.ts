@@ -113,9 +113,7 @@ export const BACKUP_DRILLS: readonly Drill[] = [
     stages: [
       {
         act: (drill) =>
-          applySchedule(drill, "weekly", {
-            schedule: `0 3 * * ${(new Date().getUTCDay() + 3) % 7}`,
-          }),
+          applySchedule(drill, "weekly", { schedule: `0 3 * * ${(new Date().getUTCDay() + 3) % 7}` }),
         expectedAlerts: [],
       },
       { act: applyBlockedSchedule, expectedAlerts: ["PorpoiseNeverBackedUp"], extraWaitMs: TWO_RUNS_MS },

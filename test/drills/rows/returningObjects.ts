@@ -24,9 +24,7 @@ import { buildAdoptionCommand, COPIED_RESOURCES, copyObjects } from "../velero";
 /** Applies an operation as Flux does. */
 function applyFromGit(namespace: string, type: string): Promise<string> {
   const input = JSON.stringify(buildResource("MySQLOperation", { name: type, namespace }, { type }));
-  return kubectl(["apply", "--server-side", "--field-manager=kustomize-controller", "-f", "-"], {
-    input,
-  });
+  return kubectl(["apply", "--server-side", "--field-manager=kustomize-controller", "-f", "-"], { input });
 }
 
 async function waitForResult(namespace: string, name: string): Promise<string> {

@@ -95,9 +95,7 @@ export class HistoryRecorderProcess {
     const child = spawnInNetns(
       SANDBOX_CONTROL_PLANE.netns,
       [process.execPath, "--import", "tsx", __filename],
-      {
-        cwd: join(__dirname, "..", "..", ".."),
-      },
+      { cwd: join(__dirname, "..", "..", "..") },
     );
     child.stdin?.write(`${JSON.stringify(sent)}\n`);
     const started = new HistoryRecorderProcess(child);

@@ -25,7 +25,6 @@ export interface BackupFaultContext {
 interface BackupFault {
   /** The tasks to which the fault applies. Defaults to all tasks. */
   readonly taskKinds?: readonly BackupTaskKind[];
-  /** The fault is injected before the task starts. */
   readonly startsBeforeTask?: boolean;
   /** The fault may last until the task finishes. */
   readonly mayPersist?: boolean;

@@ -76,10 +76,7 @@ async function runGroup(
     }
     for (const plan of plans) {
       if (existsSync(settings.failureDirectory)) return false;
-      const record: BackupIncidentRecord = {
-        ...(await tryRunIncident(testbed, plan)),
-        store: storeKind,
-      };
+      const record: BackupIncidentRecord = { ...(await tryRunIncident(testbed, plan)), store: storeKind };
       console.log(formatBackupIncident(record));
       appendFileSync(settings.recordsFile, `${JSON.stringify(record)}\n`);
       if (record.problems.length > 0) {

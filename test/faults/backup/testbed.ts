@@ -167,7 +167,6 @@ export class BackupTestbed {
     };
   }
 
-  /** The target directory of restores. */
   get restoreDirectory(): string {
     return join(this.jobPod.disk.path, "volume");
   }

@@ -164,7 +164,6 @@ export async function appendFinalReads(
   }
 }
 
-/** All clients of an incident. */
 export class IncidentClients {
   readonly history: HistoryOperation[] = [];
   /** These insert each ID once. */

@@ -241,7 +241,6 @@ async function finishXa(
     : [`the row of ${id} is missing after its commit`];
 }
 
-/** Holds idle connections open. */
 async function idleConnections({
   leader,
   idleConnections: wanted,

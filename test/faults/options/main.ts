@@ -51,7 +51,6 @@ interface Sweep {
   readonly clientFailures: string[];
   /** The members' reports of options that mysqld rejected. */
   readonly rejectedOptions: string[];
-  /** The duration of the longest trial, in seconds. */
   longestTrialSeconds: number;
 }
 

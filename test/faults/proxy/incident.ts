@@ -32,7 +32,6 @@ export interface ProxyTestbed {
 export interface ProxyIncidentResult {
   /** The failed checks. Empty if the incident passed. */
   readonly problems: readonly string[];
-  /** The primary has changed. */
   readonly primaryChanged: boolean;
 }
 

@@ -15,7 +15,6 @@ export interface StatementScenarioContext {
   readonly primary: FaultTestMember;
   /** The size of a large transaction. */
   readonly megabytes: number;
-  /** How long a lock is held. */
   readonly lockHoldMs: number;
   /** Connects as the application. */
   connect(): Promise<Connection>;
@@ -147,9 +146,7 @@ async function partitionDuringCommit(context: StatementScenarioContext): Promise
   await waitUntil(
     "the large commit to start",
     async () => (await primary.status()).writesBlocked !== undefined,
-    {
-      limitMs: 120_000,
-    },
+    { limitMs: 120_000 },
   );
   const others = cluster.members.filter((member) => member !== primary);
   await partitionFromPeers(

@@ -115,7 +115,6 @@ export function parseWriteLog(text: string): WriteLogEntry[] {
   );
 }
 
-/** Parses the connection events in a write log. */
 export function parseConnectionEvents(text: string): WriterConnectionEvent[] {
   return parseLines(text).flatMap(({ w, t, c, e }) =>
     c === undefined ? [] : [{ writer: w, at: t, type: c, failureReason: e }],

@@ -11,7 +11,6 @@ export const HARNESS_BRIDGE_IP = `${SUBNET}.254`;
 
 export interface VethLink {
   readonly netns: string;
-  /** The interface on the bridge side. */
   readonly bridgeInterface: string;
   readonly ip: string;
 }

@@ -27,7 +27,6 @@ const NO_CREDENTIALS = { certificate: "", key: "", authority: "" };
 
 export class LoopbackAccountsController {
   readonly kube = new FakeKube();
-  /** The controller's log lines. */
   readonly logLines: string[] = [];
   /** How far the controller's clock is ahead of real time. */
   clockSkewMs = 0;

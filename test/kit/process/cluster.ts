@@ -55,7 +55,6 @@ export interface LoopbackClusterOptions {
   readonly programs?: PodProgramSource;
   /** The timeout for an agent to start and accept an intent. Defaults to one minute. */
   readonly intentLimitMs?: number;
-  /** Adds a witness. */
   readonly witness?: boolean;
   readonly timing?: RaftTimingSettings;
   /** Enables encryption at rest with this key. */
