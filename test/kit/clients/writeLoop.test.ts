@@ -7,7 +7,7 @@ const LOST = Object.assign(new Error("connection lost"), { code: "LOST" });
 /** Runs one writer, whose first connection is refused, until it has sent a statement for each response. */
 async function runWriter(
   responses: (Error | "ok")[],
-  keepsConnection?: WriteLoopOptions<unknown, object>["keepsConnection"],
+  keepsConnection?: WriteLoopOptions<unknown, { id: string }>["keepsConnection"],
 ) {
   const events: string[] = [];
   const loop = new WriteLoop({
