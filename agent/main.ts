@@ -345,7 +345,6 @@ function createTerminationPorts({ target, mysql, peers }: MainDependencies) {
   };
 }
 
-/** Creates the topology and the components that depend on it. */
 function assembleAgent(parts: MainDependencies): AgentApiDependencies & { readonly metrics: AgentMetrics } {
   const {
     env,

@@ -9,7 +9,6 @@ import { createRaftTopology, type RaftTopologyOptions } from "../raft/loop/topol
 import type { MemberMysqld } from "../member/control";
 import type { ReplicationTopology } from "../topology/topology";
 
-/** The dependencies that all topologies share. */
 type SharedTopologyOptions = Omit<
   RaftTopologyOptions & GroupTopologyOptions,
   "mysql" | "mysqld" | "dataless" | "getMysqldAddress" | "tls" | "ip" | "node"

@@ -3,7 +3,6 @@ import type { ReplicationTopology } from "../topology/topology";
 
 export interface AgentStartupSteps {
   readonly topology: Pick<ReplicationTopology, "start">;
-  /** Applies the intent that is stored on disk, if there is one. */
   readonly applyStoredIntent: () => void;
   /** Opens the port that peers and the controller call. */
   readonly listen: () => Promise<unknown>;

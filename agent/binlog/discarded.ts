@@ -137,7 +137,6 @@ async function save(
 
 export interface DiscardSpaceUsage {
   readonly neededBytes: number;
-  /** The current size of the directory. */
   readonly usedBytes: number;
   readonly freeBytes: number;
 }

@@ -28,12 +28,10 @@ export interface AgentUpgradeDependencies {
   readonly bundleSha256: string;
   /** Makes the supervisor start this bundle next. @throws with the supervisor's reason. */
   readonly tryBundle: (path: string) => Promise<void>;
-  /** Disarms the supervisor's mysqld watchdog. */
   readonly disarmWatchdog: () => Promise<void>;
   /** Exits this process. Called after the response has been sent. */
   readonly exit: () => void;
   readonly log: AgentLogger;
-  /** Checks whether a switchover may start now. */
   readonly switchoverCheck: SwitchoverCheck;
   /** Monotonic ms. */
   readonly now: () => number;

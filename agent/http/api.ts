@@ -69,7 +69,6 @@ export interface AgentApiDependencies {
   readonly bundleSha256: string;
   /** Returns the reason why the last uploaded bundle is not in use. */
   readonly getBundleRejection: () => string | undefined;
-  /** Passes a changed intent to the topology and to mysqld. */
   readonly onIntent: (intent: ClusterIntent) => void;
   /** Monotonic ms. */
   readonly now: () => number;

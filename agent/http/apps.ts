@@ -39,7 +39,6 @@ import type { InPlaceRestoreRejection } from "./restore";
 import type { ChecksumResponse, DataVerificationReport } from "../../api/wire/verification";
 import type { VerificationRejection } from "../diagnostics/verify/job";
 
-/** A response, or a validation error. */
 type TransferResult = SwitchoverResponse | string;
 
 interface ErrorResponse {
@@ -54,7 +53,6 @@ export interface AgentApi {
   membersPort(): number | undefined;
   status(): MemberStatus;
   putIntent(body: unknown): Promise<IntentUpdateResult>;
-  /** Returns the generation of the current intent. */
   intentGeneration(): number;
   switchover(body: unknown): TransferResult | Promise<TransferResult>;
   countConnections(): Promise<DrainResponse | ErrorResponse>;

@@ -10,7 +10,6 @@ import type { TopologyMetricsRecorder } from "../topology/dependencies";
 
 export interface AgentMetrics {
   readonly metricsRecorder: TopologyMetricsRecorder;
-  /** The exposition text. */
   text(): Promise<string>;
   readonly contentType: string;
 }
@@ -19,7 +18,6 @@ export interface AgentMetricsSource {
   status(): MemberStatus;
   history(): MemberHistory;
   canCommit(): boolean;
-  /** Returns the number of commits that are waiting for an acknowledgement. */
   waitingCommits(): number | undefined;
   acknowledgementWaits?(): AcknowledgementWaits | undefined;
   /** Returns the certificate's expiry as Unix time in milliseconds. */

@@ -14,7 +14,6 @@ import { limitUnauthenticatedConnections } from "./connectionLimits";
 
 export interface HttpListener {
   readonly port: number;
-  /** Closes the listener and its connections. */
   close(): Promise<void>;
 }
 

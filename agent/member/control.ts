@@ -83,7 +83,6 @@ export interface DiskTestPort {
 
 /** Serves the query logs and the statement statistics (logs/, statements/). */
 export interface MysqldDiagnosticsPort {
-  /** A dedicated session for diagnostics. */
   readonly diagnosticsSession: SqlBatchRunner;
   /** A session that stays open anyway, for frequent quick queries that would otherwise need a login each. */
   readonly persistentSession: SqlBatchRunner;

@@ -57,7 +57,6 @@ export abstract class ManagedMysqld implements MemberMysqld {
   protected readonly scheduler: EventSchedulerManager;
   protected readonly site: SiteRoleManager;
   private readonly memory: MemoryWatcher;
-  /** Provisions the accounts from the Secrets if this member is the primary. */
   private readonly provisionAccounts: () => Promise<void>;
   private readonly disconnectRemoteRoot: () => Promise<void>;
   private readonly accounts: DeclaredAccountsReconciler;

@@ -84,7 +84,6 @@ export interface ManagedMysqldOptions {
   readonly command: readonly string[];
   readonly serverId: number;
   readonly port: number;
-  /** Addresses mysqld listens on. */
   readonly bindAddress: string;
   /** Name by which the other members reach this one. */
   readonly reportHost: string;
@@ -92,7 +91,6 @@ export interface ManagedMysqldOptions {
   readonly address: string;
   /** The pod's node, reported with `address`. */
   readonly node?: string;
-  /** The kernel's boot id. */
   readonly bootId: string;
   /**
    * With `process`, replicas flush lazily. With `disk`, they flush before acknowledging (protocol.md, Power
@@ -103,9 +101,7 @@ export interface ManagedMysqldOptions {
   readonly config?: Readonly<Record<string, string>>;
   /** The user's my.cnf is a local file, not a ConfigMap, and may specify where MySQL is installed. */
   readonly isOutsidePod?: boolean;
-  /** Additional environment variables for mysqld. */
   readonly environment?: Readonly<Record<string, string>>;
-  /** The hosts from which root may log in. */
   readonly rootHosts: readonly string[];
   /** Returns the DNS name and port of a member's mysqld. */
   resolveHostname(member: MemberId): Host;
@@ -141,7 +137,6 @@ export interface ManagedMysqldOptions {
   log(text: string, fields?: Readonly<Record<string, unknown>>): void;
 }
 
-/** Timeouts, intervals and thresholds. */
 export interface MysqldLimits {
   /** The time allowed to confirm a fence. Defaults to what the lease leaves (actions/fence.ts). */
   readonly fenceTimeoutMs?: number;
@@ -149,7 +144,6 @@ export interface MysqldLimits {
   readonly readOnlyTimeoutMs: number;
   /** A drain fails if the applier makes no progress for this long. */
   readonly drainStallMs: number;
-  /** The time allowed for the receiver to connect. */
   readonly receiverTimeoutMs: number;
   /** The maximum number of transactions that an empty member replays. Beyond that, a clone is faster. */
   readonly maxReplayTransactions: number;

@@ -99,7 +99,6 @@ export class MysqldServer {
   rejectedOptions: Readonly<Record<string, string>> = {};
   /** The reserved names found in the Secrets when this member was last primary. They are not provisioned. */
   reservedNames: readonly ReservedNameInSecret[] = [];
-  /** The last unexpected exit of mysqld. */
   lastCrash: MemberStatus["lastEnd"];
   /** When clients could last write here, in monotonic milliseconds. */
   writableUntil = -Infinity;
@@ -146,7 +145,6 @@ export class MysqldServer {
   source: MemberId | undefined;
   /** The configured replication delay of a delayed read replica. */
   delayMs = 0;
-  /** Set while this member receives a clone. */
   cloneProgress: CloneProgress | undefined;
   /** The number of clones that were aborted for lack of progress since one last succeeded. */
   stalledClones = 0;
@@ -337,7 +335,6 @@ export class MysqldServer {
     };
   }
 
-  /** Runs `work` without reporting mysqld's exits to the listener. */
   async withoutExitReports<T>(work: () => Promise<T>): Promise<T> {
     this.exitSuppressionDepth += 1;
     try {
@@ -408,7 +405,6 @@ export class MysqldServer {
 /** The retrieved set is read before the executed set, so a transaction applied in between appears in both. */
 export const GTID_SETS_QUERIES = ["SHOW REPLICA STATUS", "SELECT @@global.gtid_executed executed"] as const;
 
-/** Parses the results of GTID_SETS_QUERIES. */
 export function parseReplicaGtidSets([status = [], set]: readonly (readonly SqlRow[])[]): ReplicaGtidSets {
   const retrieved = stripGtidWhitespace(findDefaultChannel(status)?.["Retrieved_Gtid_Set"]);
   return { retrieved, executed: stripGtidWhitespace(set?.[0]?.["executed"]) };
@@ -418,7 +414,6 @@ export function parseReplicaGtidSets([status = [], set]: readonly (readonly SqlR
 export const findDefaultChannel = (status: readonly SqlRow[]): SqlRow | undefined =>
   status.find((row) => (row["Channel_Name"] ?? "") === "");
 
-/** Whether both the receiver and the applier are running. */
 export const isChannelRunning = (status: SqlRow | undefined): boolean =>
   status?.["Replica_IO_Running"] === "Yes" && status["Replica_SQL_Running"] === "Yes";
 

@@ -23,7 +23,6 @@ export interface MysqldSnapshot {
   readonly lagCause?: string;
   /** The replica has caught up at least once since it started. */
   readonly caughtUp?: boolean;
-  /** Commits that wait for an acknowledgement. */
   readonly waitingCommits?: number;
   readonly acknowledgementWaits?: AcknowledgementWaits;
   /** On a primary, what is blocking all writes, and since when in Unix milliseconds. */

@@ -32,11 +32,8 @@ export interface PeerAddressCache {
 export type HostResolver = (host: string) => Promise<string>;
 
 interface AddressCacheEntry {
-  /** The last address from DNS, or the fallback that replaced it. */
   lastGoodAddress?: string;
-  /** The address that the leader reported. */
   addressFromLeader?: string;
-  /** The source address of the peer's own messages. */
   addressFromPeer?: string;
   /** The monotonic time at which the last lookup started. */
   lookupStartedAt: number;

@@ -47,7 +47,6 @@ export interface PeerNetwork {
   recordSender(id: MemberId, address: string, port?: string): void;
   /** Records the addresses that the leader reports for these members. */
   learnAddresses(known: Readonly<Record<MemberId, string>>): void;
-  /** Returns the known addresses of the other members. */
   addresses(): readonly string[];
   /**
    * Returns the host that mysqld uses to connect to another member, which is normally that agent's address. A
@@ -63,7 +62,6 @@ export interface PeerNetwork {
    * until the port is known.
    */
   advertisePort(getPort: () => number | undefined): void;
-  /** Returns the last known address of a member. */
   getLastAddress(id: MemberId): string | undefined;
   /** Checks whether another member has since used the address, which proves that its previous pod is gone. */
   isAddressReused(id: MemberId, address: string): boolean;

@@ -28,9 +28,7 @@ export interface PeerConnectionOptions {
   readonly certificates: CertificateSource;
   readonly addresses: PeerAddressCache;
   readonly port: number;
-  /** The timeout for delivering a message. */
   readonly timeoutMs: number;
-  /** Returns an instance's DNS name or address. */
   readonly getHost: (instance: string) => string;
   readonly log: AgentLogger;
 }
@@ -70,7 +68,6 @@ export class PeerConnection {
   });
   private channel: FrameChannel | undefined;
   private channelRequestedAt = -Infinity;
-  /** The peer's channels to this agent. */
   private readonly incomingSockets = new Set<Socket>();
   /** While an incoming frame is being handled, collects the messages to send with the response. */
   private responseMessages: string[] | undefined;

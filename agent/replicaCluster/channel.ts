@@ -41,7 +41,6 @@ export interface SiteChannelState {
 /** Some lag is tolerated because transactions are always in flight between two polls. */
 export const MAX_CAUGHT_UP_LAG_MS = 2_000;
 
-/** Finds the site channel in the result of SHOW REPLICA STATUS. */
 export const findSiteChannelRow = (status: readonly SqlRow[]): SqlRow | undefined =>
   status.find((row) => row["Channel_Name"] === SITE_CHANNEL_NAME);
 

@@ -10,9 +10,7 @@ export interface AgentBundleState {
   readonly canaryPath?: string;
   /** The running agent was started from the canary. The exit of an older agent does not count against it. */
   readonly isCanaryRunning: boolean;
-  /** How often the canary has exited. */
   readonly canaryFailures: number;
-  /** Why the last canary was rejected. */
   readonly rejectionReason?: string;
 }
 

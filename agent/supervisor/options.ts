@@ -12,7 +12,6 @@ export interface SupervisorOptions {
   readonly shutdownLimitMs: number;
   /** The length of the lease when the watchdog is armed before the first heartbeat. */
   readonly watchdogGraceMs: number;
-  /** Whether mysqld gets a memory holder (holder.c). */
   readonly usesMemoryHolder: boolean;
 }
 

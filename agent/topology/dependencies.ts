@@ -32,7 +32,6 @@ export interface TopologyPublisher {
 
 export interface TopologyMetricsRecorder {
   recordMessage(type: string, direction: "in" | "out"): void;
-  /** Records a finished mysqld action. */
   recordAction(name: string, result: "ok" | "failed", seconds: number): void;
 }
 

@@ -6,7 +6,6 @@
 import type { FailoverRecord, MemberStatus } from "../../api/wire/memberStatus";
 import { isElectedLeader, type MemberSummary } from "./member";
 
-/** The fields of a member that the history uses. */
 export type LeadershipSnapshot = Pick<
   MemberSummary,
   | "id"
@@ -61,7 +60,6 @@ interface LastPrimary {
 }
 
 export interface MemberHistory {
-  /** The election that is in progress. */
   readonly currentElection?: Election;
   /** The last known leader other than this member, whether or not it opened. */
   readonly previousLeader?: string;

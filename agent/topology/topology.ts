@@ -77,7 +77,6 @@ export interface ReplicationTopology {
   canCommit(): boolean;
   /** On a leader, lists the other members that responded recently. */
   readers(): readonly ReadEndpointCandidate[];
-  /** Applies a new intent from the controller. */
   applyIntent(intent: ClusterIntent): void;
   /** Handles a message from another member. Returns undefined if it was accepted. */
   receiveMessage(body: unknown, caller: PeerMessageSender): PeerMessageRejection | undefined;

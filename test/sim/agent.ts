@@ -27,7 +27,6 @@ export interface RaftCore {
   createInitialRaftState(durable: DurableRaftState, tuning: ElectionTuning, dataless?: boolean): RaftState;
 }
 
-/** The process's dependencies on its pod and the simulation. */
 export interface SimulatedAgentHost {
   readonly name: string;
   readonly clock: SimulatedClock;
@@ -42,7 +41,6 @@ export interface SimulatedAgentHost {
   readonly actionHost: Omit<SimulatedMysqldPortHost, "runAfter" | "post" | "stalledUntil">;
   stalledUntil(): number;
   diskDelayMs(): number;
-  /** Called when the state has reached the disk. */
   onPersisted(durable: DurableRaftState): void;
   /** `to` is a member ID or an instance name. */
   send(to: string, message: RaftMessage): void;

@@ -78,7 +78,6 @@ export class SimulatedController {
   findDesiredMember = (name: string): IntendedMember | undefined =>
     this.desiredMembers.find((one) => one.name === name);
 
-  /** Lists the names of the desired members that have one of these roles. */
   listNames(...roles: readonly IntendedMember["role"][]): string[] {
     return this.desiredMembers.filter(({ role }) => roles.includes(role)).map(({ name }) => name);
   }

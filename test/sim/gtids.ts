@@ -40,7 +40,6 @@ export class TransactionSet {
     return set;
   }
 
-  /** Returns an independent copy. */
   copy(): TransactionSet {
     const copy = new TransactionSet(new Map(this.byGtid));
     for (const [source, list] of this.intervals)

@@ -45,9 +45,7 @@ export class InvariantChecker {
   readonly acknowledgedCommits: AcknowledgedCommit[] = [];
   readonly electionWins: ElectionWin[] = [];
   readonly writableTerms = new Map<string, string>();
-  /** The number of configuration changes. */
   configChanges = 0;
-  /** The number of recoveries from quorum loss. */
   quorumRecoveries = 0;
   private readonly newestByCluster = new Map<string, WritableTerm>();
   /** The cluster and term in which each member's mysqld last became writable. */

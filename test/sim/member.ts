@@ -69,7 +69,6 @@ export class SimulatedMember {
   isPodAbsent = false;
   /** Lets a scenario keep the pod after the member is removed from the spec. */
   keepsPod = false;
-  /** The volume is full until this time. */
   diskFullUntil = 0;
   /** The intent that the agent keeps on disk. */
   storedIntent: RaftIntentEvent | undefined;
@@ -129,7 +128,6 @@ export class SimulatedMember {
     this.startAgent();
   }
 
-  /** The controller deletes the pod and its volume. */
   deletePodAndVolume(): void {
     if (this.isPodAbsent || this.keepsPod) return;
     this.sim.trace?.(`${this.name} is deleted`);

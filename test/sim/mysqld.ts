@@ -23,9 +23,7 @@ export interface ReplicaReceiverThread {
 /** The connection to a replica's receiver, from the source's side. */
 export interface BinlogDumpThread {
   readonly replicaName: string;
-  /** Sends new transactions from the binary log. */
   sendTransactions(): void;
-  /** Called when the source's process exits. */
   onSourceExit(): void;
   /** Drops the connection and all data in transit. */
   dropConnection(): void;

@@ -30,7 +30,6 @@ interface ActionJob {
   readonly incarnation: number | undefined;
   hasEnded: boolean;
   hangs: MysqldActionFault["hangs"];
-  /** The number of statements started. */
   statementCount: number;
 }
 

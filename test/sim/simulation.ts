@@ -71,7 +71,6 @@ export class ClusterSimulation implements SimulatedReplicationHost {
   /** The primary's EndpointSlice. `version` is its resourceVersion. */
   endpointSlice = { member: "", term: 0, version: 0, clusterId: "" };
   apiDownUntil = 0;
-  /** The user-visible events. */
   readonly events: { readonly member: string; readonly at: number; readonly event: raft.RaftAnnouncement }[] =
     [];
   ticks = 0;
@@ -157,14 +156,12 @@ export class ClusterSimulation implements SimulatedReplicationHost {
     return this.members.filter(({ name }) => this.controller.findDesiredMember(name) !== undefined);
   }
 
-  /** The newest configuration on any disk. */
   newestConfig(): raft.RaftConfiguration | undefined {
     const ours = this.members.filter(({ durable }) => durable.clusterId === this.controller.clusterId);
     const configs = ours.flatMap(({ durable: { config } }) => config ?? []);
     return configs.sort((a, b) => b.term - a.term || b.version - a.version)[0];
   }
 
-  /** Returns true while a leader is changing the configuration. */
   isChangingMembership(): boolean {
     return this.members.some(({ agent }) => {
       const role = agent?.state.role;

@@ -9,7 +9,6 @@ export interface SimulationGroundTruth {
   durable(member: string): DurableRaftState;
   /** Returns the true time at which the member's lease expires, as reported to its supervisor. */
   leaseUntil(member: string): number;
-  /** Returns the cluster ID that the controller knows. */
   clusterId(): string;
   fenceMs: number;
   findMembersById(

@@ -23,7 +23,6 @@ export interface ParallelSimulationOptions extends SeedRange {
   /** The fraction of a core that each process may use, which may change during the run. Defaults to 1. */
   readonly dutyCycle?: { readonly share: number };
   readonly reportFailure: (line: string) => void;
-  /** Called with the progress. */
   readonly onProgress?: (line: string) => void;
 }
 

@@ -19,7 +19,6 @@ export interface ExistingDatabase {
   readonly charset: string;
   readonly collation: string;
   readonly readOnly: boolean;
-  /** True if new tables are encrypted by default. */
   readonly encrypted: boolean;
 }
 
@@ -38,7 +37,6 @@ export function buildSelectDatabasesSql(names: readonly string[]): readonly stri
   ];
 }
 
-/** Parses the results of `buildSelectDatabasesSql`. */
 export function parseDatabaseRows([
   rows = [],
   ownerRows = [],

@@ -14,7 +14,6 @@ import { isOwnedBy } from "./ownership";
  */
 export interface DeclaredResourcePlan {
   readonly owner: string;
-  /** The statements to run, in order. */
   readonly changes: readonly DeclaredStateChange[];
   /** A message about anything that cannot be applied. */
   readonly problem?: string;

@@ -17,7 +17,6 @@ export interface FencedAgentDependencies {
   readonly instance: string;
   readonly intents: IntentStore;
   readonly status: () => MemberStatus;
-  /** Called when the fence is lifted. */
   readonly onUnfenced: () => void;
 }
 

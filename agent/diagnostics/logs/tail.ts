@@ -9,7 +9,6 @@ export interface FileReadPosition {
 
 export interface TailedLines {
   readonly lines: readonly string[];
-  /** The read reached the end of the file. */
   readonly isAtEnd: boolean;
 }
 

@@ -28,7 +28,6 @@ import { FileTailer, type FileReadPosition } from "./tail";
 import { buildQueryLogNotice, printQueryLogEntries, type QueryLogPrinterDependencies } from "./filter";
 
 export interface QueryLogLimits {
-  /** How often new entries are read. */
   readonly intervalMs: number;
   /** How often the agent queries the paths of the log files. */
   readonly locateIntervalMs: number;
@@ -50,7 +49,6 @@ export interface QueryLogWatcherDependencies extends QueryLogPrinterDependencies
   readonly getSettings: () => LogOutputSettings | undefined;
   /** A session that stays open, for the frequent query of the file paths. */
   readonly persistentSession: SqlBatchRunner;
-  /** The file that stores the read positions. */
   readonly positionsFile: string;
   readonly log: AgentLogger;
 }

@@ -34,7 +34,6 @@ const conflicts = (a: string, b: string): boolean =>
   [a, b].includes("EXCLUSIVE") || CONFLICTS[a]?.includes(b) === true || CONFLICTS[b]?.includes(a) === true;
 
 export interface MetadataLock {
-  /** The session's ID. */
   readonly id: number;
   readonly objectType: string;
   readonly objectName: string;

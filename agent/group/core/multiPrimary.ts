@@ -5,7 +5,6 @@
 import { getInstanceName } from "../../../api/kinds/names";
 import type { MemberId, DesiredGroupState } from "./types";
 
-/** An entry in the group's member list. */
 export interface GroupListEntry {
   /** Undefined if the member's agent has never reported. */
   readonly id: MemberId | undefined;

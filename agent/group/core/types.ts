@@ -66,7 +66,6 @@ export type GroupPeerReport = Pick<
   | "agreedTo"
 >;
 
-/** The latest report received from a peer. */
 export interface ReceivedGroupReport extends GroupPeerReport {
   /** The arrival time on this member's monotonic clock, in milliseconds. */
   readonly receivedAt: number;
@@ -74,7 +73,6 @@ export interface ReceivedGroupReport extends GroupPeerReport {
   readonly changedAt: number;
 }
 
-/** The state that the controller requests for the group. */
 export interface DesiredGroupState {
   /** The instance names, in order. */
   readonly members: readonly string[];

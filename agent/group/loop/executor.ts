@@ -24,7 +24,6 @@ export class GroupActionExecutor {
   private runningStep: Promise<void> | undefined;
   /** The last step that failed, its number of consecutive failures, and the earliest time for a retry. */
   private lastFailure = { step: "", count: 0, retryAt: -Infinity };
-  /** Why this member bootstrapped its current group. */
   private bootstrapCause: "bootstrap" | "restart" | undefined;
   /** When clients were last disconnected for a promotion. It is infinite while that is in progress. */
   private disconnectedAt = -Infinity;

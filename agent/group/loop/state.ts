@@ -16,13 +16,11 @@ export const GROUP_STEP = {
   allowAgentWrites: "unseal",
 } as const;
 
-/** The latest message received from a peer. */
 export type ReceivedGroupMessage = GroupMemberReport & ReceivedGroupReport;
 
 export interface GroupMemberState {
   readonly durable: AgentStateStore["durable"];
   readonly mysqld: MysqldState;
-  /** Why mysqld fails to start. */
   readonly startError?: string;
   /** The latest poll of the running mysqld. */
   readonly observation?: GroupObservation;
@@ -33,9 +31,7 @@ export interface GroupMemberState {
   readonly electedAt?: number;
   readonly bootstrapRequest?: GroupBootstrapRequest;
   readonly lastAction: GroupAction;
-  /** The step that is in progress. */
   readonly runningStep?: string;
-  /** Why the last step failed. */
   readonly stepError?: string;
   readonly leadership: LeadershipStage;
   /** Why this member became the primary, if it is one. */

@@ -12,7 +12,6 @@ import { withLastKnownGroup, type GroupMemberState } from "./state";
 export interface GroupLoopDependencies {
   readonly mysqld: GroupMysqldPort;
   readonly store: Pick<AgentStateStore, "durable" | "save">;
-  /** The pod's IP address. */
   readonly address: string;
   readonly node?: string;
   /** Returns the desired state, or undefined if the controller has not sent an intent yet. */

@@ -57,7 +57,6 @@ export interface GroupTopologyOptions extends Omit<TerminationLimits, "now"> {
   /** Returns the `host:port` of an instance's mysqld. */
   readonly getMysqldAddress: (instance: string) => string;
   readonly tls?: string;
-  /** This pod's IP address. */
   readonly ip: string;
   readonly node?: string;
   readonly clock: ClockPort;

@@ -12,7 +12,6 @@ export interface GroupLeaderRow {
 }
 
 export interface GroupObservation extends GroupView {
-  /** The group is in multi-primary mode. */
   readonly isMultiPrimary: boolean;
   /** The leader row. It is read only in multi-primary mode, where it determines the leader. */
   readonly leaderRow?: GroupLeaderRow;
@@ -33,7 +32,6 @@ export interface GroupObservation extends GroupView {
   readonly offline: boolean;
 }
 
-/** Parses the results of GROUP_STATUS_QUERIES. */
 export function parseGroupObservation([
   members = [],
   stats = [],
@@ -60,7 +58,6 @@ export function parseGroupObservation([
   };
 }
 
-/** Parses the result of READ_LEADER_ROW_SQL. */
 export const parseLeaderRow = ([row]: readonly SqlRow[] = []): GroupLeaderRow => ({
   epoch: Number(row?.["epoch"] ?? 0),
   holder: String(row?.["holder"] ?? ""),

@@ -9,7 +9,6 @@ import type { GroupObservation, GroupLeaderRow } from "./observation";
 import type { GroupConsistencyLevel, GroupJoinSettings } from "./sql";
 
 export interface GroupMysqldListener {
-  /** mysqld has exited, for any reason. */
   onExit(): void;
   /** The pod is terminating. */
   onShutdown(): void;
@@ -43,7 +42,6 @@ export interface GroupMysqldPort extends MemberMysqld {
   observeGroup(): Promise<GroupObservation>;
   /** Checks whether the password that the member joined with was rotated some time ago. */
   isPasswordOutdated(): Promise<boolean>;
-  /** Bootstraps the group with this member's data. */
   bootstrapGroup(joinSettings: GroupJoinSettings): Promise<void>;
   join(joinSettings: GroupJoinSettings): Promise<void>;
   /** Replaces the data with this member's, outside the group. mysqld exits whether or not that succeeds. */

@@ -25,7 +25,6 @@ export interface GroupJoinSettings {
   readonly tls?: string;
   /** Forces a clone, regardless of the member's data. */
   readonly forceClone: boolean;
-  /** The group is in multi-primary mode. */
   readonly isMultiPrimary: boolean;
   /** Defaults to MySQL's own default. */
   readonly consistency?: GroupConsistencyLevel;

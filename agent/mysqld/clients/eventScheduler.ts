@@ -42,7 +42,6 @@ export class EventSchedulerManager {
   /** The user's `event_scheduler` value, if it was set at run time. */
   requestedValue: string | undefined;
   private generation = 0;
-  /** This agent has confirmed that the scheduler is off. */
   private isOff = false;
   /**
    * A cache of the saved event states, which only the primary writes. Undefined until they have been read.

@@ -24,7 +24,6 @@ export class PendingQueries {
     });
   }
 
-  /** Rejects all pending and future queries. */
   rejectAll(error: Error): void {
     this.failure ??= error;
     for (const reject of this.rejectCallbacks) reject(error);

@@ -22,7 +22,6 @@ interface ServedCertificate {
   readonly name: "mysqld" | "entrance";
   readonly directory: string;
   readonly reloadSql: string;
-  /** Whether the running mysqld uses this certificate. */
   isInUse(): Promise<boolean>;
 }
 

@@ -21,13 +21,10 @@ const CLOSED = { ro: 1, offline: 1 };
 const HOST = { bootId: "boot", relaxed: true, running: true };
 
 interface Mysqld {
-  /** The response to the query that checks whether mysqld is fenced. */
   readonly queryFenceState?: () => Promise<object>;
-  /** How long it takes to stop. */
   readonly stopMs?: number;
   readonly stopApplying?: (did: string[]) => Promise<unknown>;
   readonly host?: typeof HOST;
-  /** mysqld has already exited. */
   readonly hasExited?: true;
   readonly isNewPod?: boolean;
 }

@@ -19,7 +19,6 @@ const UNLIMITED_LEASE_MS = 2e9;
 export interface SupervisorListener {
   onExit(exit: MysqldExit): void;
   onShutdown(limitMs: number): void;
-  /** The connection to the supervisor was lost. */
   onLost(error: Error): void;
 }
 

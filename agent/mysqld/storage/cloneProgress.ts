@@ -30,7 +30,6 @@ export interface CloneSample extends Omit<MemberCloneStatus, "remainingSeconds">
 }
 
 export interface CloneProgress {
-  /** The last sample that showed progress. */
   readonly lastProgress: CloneSample;
   /** The first sample in which data had arrived. */
   readonly transferStart?: CloneSample;

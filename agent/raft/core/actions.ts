@@ -5,7 +5,6 @@ import type { DurableRaftState, ElectionTuning, IntendedMember, ZoneDurabilityPo
 
 // ---------------------------------------------------------------- events
 
-/** The time and randomness for one step. */
 export interface RaftStepInput {
   /** Monotonic time in milliseconds. */
   readonly now: number;

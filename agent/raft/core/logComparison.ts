@@ -28,7 +28,6 @@ export function buildLogSummary(durable: DurableRaftState, received: GtidText): 
   return { lastTerm: findLastBarrierTerm(own, durable.clusterId), received: own };
 }
 
-/** Builds the fields that pre-vote and vote requests share. */
 export function buildVoteRequestFields(
   { durable }: Pick<RaftState, "durable">,
   { term, transferTerm, cause }: Pick<CandidateRole, "term" | "transferTerm" | "cause">,
@@ -84,7 +83,6 @@ export function dominatesLog(a: RaftLogSummary, b: RaftLogSummary): boolean {
   return containsGtidText(a.received, b.received);
 }
 
-/** Checks whether `a` contains all of `b`. */
 export function containsGtidText(a: GtidText, b: GtidText): boolean {
   return a === b || b === "" || containsGtidSet(parseGtidSet(a), parseGtidSet(b));
 }

@@ -80,7 +80,6 @@ export function createInitialRaftState(
   };
 }
 
-/** Returns a step that ends in `state` and has no actions. */
 export const withoutActions = (state: RaftState): RaftStepResult => [state, []];
 
 /** Runs transitions in sequence and concatenates their actions. */

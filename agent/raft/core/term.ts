@@ -128,7 +128,6 @@ export function isFromVoter(state: RaftState, { from }: Pick<RaftMessage, "from"
   return state.durable.config?.voters.includes(from) ?? false;
 }
 
-/** Returns the leader of the current term, if this member knows it. */
 export function getKnownLeader(state: RaftState): MemberId | undefined {
   if (state.role.role === "leader") return state.durable.memberId;
   return state.role.role === "follower" ? state.role.leader : undefined;

@@ -39,7 +39,6 @@ export function pickElectionTimeoutMs(
   return electionMinMs + Math.floor(chance * (electionMaxMs - electionMinMs));
 }
 
-/** Returns the delay before a failed mysqld action is retried. */
 export function computeActionRetryDelayMs(failures: number): number {
   return computeBackoffMs({ initialMs: 200, maxMs: 10_000 }, failures);
 }

@@ -350,7 +350,6 @@ export function onSwitchoverTimeout(state: RaftState, input: RaftStepInput): Raf
 
 interface StepDownReason {
   readonly cause: ElectionCause;
-  /** A message for users. */
   readonly reason: string;
   /** The recipient of TimeoutNow. Defaults to the best follower. */
   readonly successor?: MemberId;

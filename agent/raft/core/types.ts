@@ -173,7 +173,6 @@ export interface LeaderRole {
   readonly phase: LeaderPhase;
   readonly electedSet: GtidText;
   readonly electedAt: number;
-  /** When the candidacy began. */
   readonly electionStartedAt: number;
   readonly cause: ElectionCause;
   readonly round: number;
@@ -182,7 +181,6 @@ export interface LeaderRole {
   /** When keep-alive messages were last sent. */
   readonly keepAliveAt?: number;
   readonly leaseUntil: number;
-  /** When the lease was last extended. */
   readonly leaseRenewedAt?: number;
   /** The lease has expired, and mysqld is suspended until it is renewed. */
   readonly isSuspended?: boolean;
@@ -251,7 +249,6 @@ export interface HeartbeatHistory {
   readonly expiresAt: number;
 }
 
-/** Consecutive promotions of this member that failed for the same reason. */
 export interface PromotionFailures {
   /** MySQL's error message. */
   readonly reason: string;
@@ -270,7 +267,6 @@ export interface ElectionWait {
   readonly roundsWithoutQuorum: number;
 }
 
-/** Consecutive clones that were aborted. */
 export interface AbortedClones {
   readonly count: number;
   /** The monotonic time before which no clone is attempted. */

@@ -16,7 +16,6 @@ const THROTTLE_ABOVE_LAG_MS = 500;
 const MAX_AUTO_THROTTLE_MS = 30_000;
 
 export interface ActiveWriteThrottle {
-  /** The delay that is added to each commit. */
   readonly delayMs: number;
   readonly instances: readonly string[];
 }

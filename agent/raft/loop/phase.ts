@@ -9,7 +9,6 @@ import type { ActiveWriteThrottle } from "./catchUp";
 export interface MemberPhaseDetails {
   /** The replication lag from mysqld's snapshot. */
   readonly lagMs?: number;
-  /** The cause of the lag. */
   readonly lagCause?: string;
   /** The configured delay of a delayed replica. */
   readonly delayMs?: number;

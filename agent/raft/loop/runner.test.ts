@@ -13,7 +13,6 @@ const send = (to: string): RaftAction => ({ do: "send", to, message: hello });
 
 interface RunnerFixture {
   readonly runner: RaftRunner;
-  /** The calls that the ports received, in order. */
   readonly calls: string[];
   readonly timers: { ms: number; fire: () => void; cancelled: boolean }[];
   readonly fatalErrors: unknown[];

@@ -63,7 +63,6 @@ export interface RaftTopologyOptions extends Pick<
   readonly drainGraceMs: DrainDelayDependencies["getEvictionGraceMs"];
   readonly clientDrain?: TopologyClientDrain;
   readonly metricsRecorder: TopologyMetricsRecorder;
-  /** Returns the latest intent from the controller. */
   readonly intent: () => ClusterIntent | undefined;
   readonly clock: ClockPort;
   readonly log: AgentLogger;

@@ -35,7 +35,6 @@ import { SITE_SESSION_NAME } from "../../replicaCluster/sql";
 const MIN_FREE_BYTES = 2 ** 20;
 const DISK_CHECK_INTERVAL_MS = 500;
 const QUERY_TIMEOUT_MS = 2_000;
-/** The interval between repeated `stalled` events. */
 const STALL_REPEAT_MS = 10_000;
 /** A gap this long between two ticks means that the agent was paused and could not read any response. */
 const AGENT_PAUSE_MS = 5_000;
@@ -55,7 +54,6 @@ export class PrimaryHealthMonitor {
   private awakeAt = Infinity;
   /** The end of the agent's last pause. A stall of mysqld is measured from then at the earliest. */
   private resumedAt = -Infinity;
-  /** The free bytes on the volume at the last check. */
   private freeBytes = Infinity;
   private diskCheckedAt = -Infinity;
   private binlogPath: string | undefined;
@@ -86,7 +84,6 @@ export class PrimaryHealthMonitor {
     );
   }
 
-  /** The number of waiting commits at the last poll. */
   get waitingCommits(): number | undefined {
     return this.timer === undefined ? undefined : this.lastStatus?.waitingSessions;
   }

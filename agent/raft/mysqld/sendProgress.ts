@@ -8,7 +8,6 @@
 
 /** The bytes sent to a semi-sync replica since it connected. */
 export interface BytesSentToReplica {
-  /** The replica's server UUID. */
   readonly replica: string;
   readonly connection: string;
   readonly bytes: number;

@@ -55,7 +55,6 @@ function connectClient(host: string, port: number, from?: string): Client {
   };
 }
 
-/** Retries until the port has a listener. */
 async function connectWithRetry(port: number): Promise<Client> {
   return vi.waitFor(async () => {
     const client = connectClient(FORMER, port);

@@ -16,7 +16,6 @@ export interface ClientForwardingOptions {
   /** The address on which mysqld listened. Defaults to all addresses. */
   readonly host?: string;
   readonly port: number;
-  /** This pod's own address. */
   readonly ownAddress: string;
   /** Returns the current endpoint addresses of the primary Service. @throws if they cannot be read. */
   readonly readPrimaryAddresses: () => Promise<readonly string[]>;
@@ -28,7 +27,6 @@ export interface ClientForwardingOptions {
   readonly memberAddresses: readonly string[];
   /** How long clients may still arrive here after the Service has changed. */
   readonly routingDelayMs: number;
-  /** How long to wait for the new primary. */
   readonly newPrimaryTimeoutMs: number;
   readonly log: AgentLogger;
 }

@@ -31,7 +31,6 @@ export class ServiceAccountCredentials {
     return new ServiceAccountCredentials(directory, await readCredentialFiles(directory));
   }
 
-  /** The most recently read CA. */
   get ca(): string {
     return this.files.ca;
   }

@@ -32,7 +32,6 @@ export interface KubePublishTargetOptions {
   readonly namespace: string;
   readonly pod: string;
   readonly podIp: string;
-  /** Reporting instance of events. */
   readonly instance: string;
   /** Address and port of the API server (KUBERNETES_SERVICE_HOST, _PORT). */
   readonly host: string;
@@ -71,7 +70,6 @@ class KubeTarget implements EndpointPublishTarget {
   readonly routingDelayMs = PROXY_SYNC_MS + PROXY_WORK_MS;
   readonly slices: EndpointSliceStore;
   private clusterUid: string | undefined;
-  /** The stored owner references of each slice. */
   private readonly owners = new Map<PublishedServiceName, readonly SliceOwnerReference[]>();
   private timeoutMs: number;
 

@@ -14,9 +14,7 @@ const MAX_PROXIES = 100;
 interface ProxyState {
   /** Time of the last poll, in monotonic milliseconds. */
   readonly polledAt: number;
-  /** The last route sent to the proxy. */
   readonly lastSentRoute?: Pick<AgentRoute, "tag" | "leads" | "plansSwitchover">;
-  /** True if the proxy may still be sending writes to this member. */
   readonly maySendWrites: boolean;
   /** True if the proxy knows of the planned switchover and needs no more time. */
   readonly isPrepared: boolean;

@@ -117,7 +117,6 @@ class TargetPublisher implements EndpointPublisher {
   private writtenTerm: LeadershipEpoch | undefined;
   /** The addresses most recently requested for the primary's slice. */
   private writerAddresses: readonly string[] = [];
-  /** The reason why the last write of the primary's slice failed. */
   private lastWriteError: { readonly term: LeadershipEpoch; readonly reason: string } | undefined;
   private prewrittenTerm: LeadershipEpoch | undefined;
   private publicationCount = 0;

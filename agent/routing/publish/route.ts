@@ -21,7 +21,6 @@ export interface ProxyRouteNotifierOptions {
   /** True if mysqld is a replica that accepts clients, whether or not it is replicating. */
   readonly acceptsReaders?: () => boolean;
   readonly plansSwitchover?: () => boolean;
-  /** Returns the addresses of the other agents. */
   readonly peerAddresses: () => readonly string[];
   /** Monotonic ms. */
   readonly now: () => number;
@@ -49,7 +48,6 @@ const PREPARING_POLL_MS = 100;
 const computeTag = (text: string): string => createHash("sha256").update(text).digest("hex").slice(0, 16);
 
 export class ProxyRouteNotifier {
-  /** The term in which this member is writable, and since when. */
   private writableSince: { readonly term: number; readonly at: number } | undefined;
   private servedReadsAt = -Infinity;
   private readonly waiters = new Set<(route: AgentRoute) => void>();

@@ -7,7 +7,6 @@ import type { ReadEndpointCandidate } from "../../topology/member";
 export interface ReplicaEndpointsInput {
   /** The members that have responded recently. */
   readonly readers: readonly ReadEndpointCandidate[];
-  /** The leader's own endpoint. */
   readonly self: PublishedEndpoint;
   readonly maxLagMs: number;
   readonly usePrimary: ClusterIntent["usePrimary"];

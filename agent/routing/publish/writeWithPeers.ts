@@ -7,7 +7,6 @@ import { sleep } from "../../runtime/sleep";
 import type { EndpointPublishOutcome } from "./conditionalWrite";
 
 export interface PeerAssistedWriteOptions {
-  /** Writes directly. */
   readonly writeDirectly: () => Promise<EndpointPublishOutcome>;
   /**
    * Sends the request to all peers concurrently, so that a dead one causes no delay. The promises may reject.

@@ -46,7 +46,6 @@ export class SimulatedGroupMember {
   memory = new Set<number>();
   isUp = true;
   group: SimulatedReplicationGroup | undefined;
-  /** The member is joining until this time. */
   joinsUntil = 0;
   /** The member has deleted its data and has not finished cloning. */
   isCopying = false;

@@ -75,7 +75,6 @@ export function findDumpThreads(
 
 export const isDumpThreadStreaming = ({ phase }: BinlogDumpThread): boolean => phase === "streaming";
 
-/** External threads that need a verdict. */
 export const findUnclassifiedDumpThreads = (
   { verdicts }: DumpThreadClassification,
   { threads }: DumpThreadSample,

@@ -55,7 +55,6 @@ export class ExternalSemiSyncGuard {
   private externalReplicaUuids: readonly string[] = [];
   /** The last poll that left nothing to do. */
   private lastSettledPoll: (SemiSyncClientsPoll & { readonly atMs: number }) | undefined;
-  /** Threads that have been told to stop once. */
   private readonly evictedThreadIds = new Set<number>();
   /** The latest offence of each account and address, newest first. */
   private offences: readonly Offence[] = [];
