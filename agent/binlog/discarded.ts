@@ -7,6 +7,7 @@ import { createWriteStream } from "node:fs";
 import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
+import { tryParseJson } from "../../utils/tryParseJson";
 import { getErrorMessage } from "../../utils/errorMessage";
 import { containsGtidSet, parseGtidSet, type GtidText } from "../../api/mysql/gtid";
 import { fsyncPath } from "../../utils/fsyncPath";
@@ -96,14 +97,8 @@ async function findRecord(directory: string, gtids: GtidText): Promise<DiscardRe
 
 /** Returns undefined for a record that is incomplete or has no `kept` field. */
 function parseRecord(text: string): DiscardRecord | undefined {
-  try {
-    const record = JSON.parse(text) as Partial<DiscardRecord>;
-    return typeof record.kept === "string" && typeof record.gtids === "string"
-      ? (record as DiscardRecord)
-      : undefined;
-  } catch {
-    return undefined;
-  }
+  const record = tryParseJson(text) as DiscardRecord | null | undefined;
+  return typeof record?.kept === "string" && typeof record.gtids === "string" ? record : undefined;
 }
 
 /** @throws Error that explains why no copy was saved. */

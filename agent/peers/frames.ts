@@ -1,6 +1,7 @@
 /** The format of a frame channel (frameChannel.ts) in both directions: one line of JSON per frame. */
 import type { Duplex } from "node:stream";
 import { StringDecoder } from "node:string_decoder";
+import { tryParseJson } from "../../utils/tryParseJson";
 import { isJsonObject } from "../../utils/isJsonObject";
 import { createLineSplitter } from "../supervisor/protocol";
 
@@ -30,12 +31,7 @@ export function serialisePeerFrame(
 
 /** Returns undefined if the line is not a valid frame. */
 export function parsePeerFrame(line: string): PeerFrame | undefined {
-  let value: unknown;
-  try {
-    value = JSON.parse(line);
-  } catch {
-    return undefined;
-  }
+  const value = tryParseJson(line);
   if (!isJsonObject(value) || !Array.isArray(value["messages"])) return undefined;
   const readString = (key: string): string | undefined =>
     typeof value[key] === "string" ? value[key] : undefined;

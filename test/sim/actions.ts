@@ -278,7 +278,7 @@ function* clone(
   term: RaftTerm,
   verb: Extract<MysqldAction, { name: "clone" }>,
 ): SimulatedActionSteps {
-  const { mysqld, random, replicationHost, killMysqld, getInstanceName: instanceOf, bugs } = host;
+  const { mysqld, random, replicationHost, killMysqld, getInstanceName, bugs } = host;
   yield random.between(20, 300);
   const donor = selectDonor(host, verb);
   if (donor === undefined) return yield* abortClone(host, term);
@@ -286,10 +286,11 @@ function* clone(
   const gtids = findErrantGtids(formatGtids([...binlog, ...relayLog]), { ...verb, term });
   const discardEvents: MysqldActionEvent[] =
     gtids === "" ? [] : [{ type: "discarded", term, gtids, savedCopyMessage: "" }];
-  const source = replicationHost.findMysqld(instanceOf(donor));
+  const source = replicationHost.findMysqld(getInstanceName(donor));
   const { network } = replicationHost;
   const reachable = (): boolean =>
-    network.canReach(mysqld.name, instanceOf(donor)) && network.canReach(instanceOf(donor), mysqld.name);
+    network.canReach(mysqld.name, getInstanceName(donor)) &&
+    network.canReach(getInstanceName(donor), mysqld.name);
   if (source === undefined || !source.isUp || source === mysqld || !reachable())
     return yield* abortClone(host, term);
   // The donor's volume may have been emptied since the leader chose it.
@@ -372,21 +373,21 @@ function* setAcks(
 }
 
 function* exclude(host: SimulatedActionHost, term: RaftTerm, member: string): SimulatedActionSteps {
-  const { mysqld, random, getInstanceName: instanceOf, bugs } = host;
+  const { mysqld, random, getInstanceName, bugs } = host;
   yield random.between(0.5, 10);
-  if (!bugs.has("excludesNobody")) mysqld.excludeReplica(instanceOf(member));
+  if (!bugs.has("excludesNobody")) mysqld.excludeReplica(getInstanceName(member));
   yield random.between(0.2, 5);
   host.onExcluded(member, true);
   return [{ type: "excluded", term, member }];
 }
 
 function* admit(
-  { mysqld, random, getInstanceName: instanceOf, onExcluded }: SimulatedActionHost,
+  { mysqld, random, getInstanceName, onExcluded }: SimulatedActionHost,
   term: RaftTerm,
   member: string,
 ): SimulatedActionSteps {
   yield random.between(0.5, 5);
   onExcluded(member, false);
-  mysqld.lockedAccounts.delete(instanceOf(member));
+  mysqld.lockedAccounts.delete(getInstanceName(member));
   return [{ type: "admitted", term, member }];
 }

@@ -32,7 +32,7 @@ const READ_DATABASE_NAMES =
   "SELECT schema_name name FROM information_schema.schemata WHERE schema_name <> 'information_schema'";
 export const NO_SUCH_TABLE = 1146;
 
-type KeyedPlan = DeclaredResourcePlan & { readonly key: string };
+export type KeyedPlan = DeclaredResourcePlan & { readonly key: string };
 
 export interface AccountDrift {
   readonly users: readonly KeyedPlan[];

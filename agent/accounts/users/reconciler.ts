@@ -16,8 +16,7 @@ import {
   killMysqlConnection,
   type MysqlSession,
 } from "../../mysqld/connections/session";
-import type { DeclaredResourcePlan } from "./decide";
-import { detectAccountDrift, type AccountDrift } from "./detectDrift";
+import { type KeyedPlan, detectAccountDrift, type AccountDrift } from "./detectDrift";
 import { inspectDeclaredAccounts } from "./inspect";
 import { createPasswordLengthEnforcer } from "./passwordLength";
 import { buildDeclaredResourceState, retainUnchangedResourceStates } from "./report";
@@ -37,8 +36,6 @@ const MAX_PASSES = 3;
 const BATCH_SIZE = 10;
 /** Errors from repeating CREATE USER, DROP USER, CREATE DATABASE, DROP DATABASE or REVOKE. */
 const ALREADY_APPLIED_ERRORS: readonly number[] = [1396, 1007, 1008, 1141, 1147, 1403];
-
-type KeyedPlan = DeclaredResourcePlan & { readonly key: string };
 
 interface Declaration {
   readonly desired: DesiredAccounts;

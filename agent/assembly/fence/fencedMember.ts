@@ -28,14 +28,14 @@ export function createFencedAgentApi({
   instance,
   intents,
   status,
-  onUnfenced: unfenced,
+  onUnfenced,
 }: FencedAgentDependencies): AgentApi {
   return {
     status,
     intentGeneration: () => intents.current()?.generation ?? 0,
     async putIntent(body) {
       const result = await intents.put(body);
-      if (result.accepted && findInstanceFence(intents.current(), instance) === undefined) unfenced();
+      if (result.accepted && findInstanceFence(intents.current(), instance) === undefined) onUnfenced();
       return result;
     },
     membersPort: () => undefined,

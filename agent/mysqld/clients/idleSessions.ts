@@ -4,7 +4,7 @@
  */
 import { sleep } from "../../runtime/sleep";
 import { parseProcesslistRow, selectClientSessions } from "./processlist";
-import { getMysqlErrorNumber, type SqlRow } from "../connections/session";
+import { ER_NO_SUCH_THREAD, getMysqlErrorNumber, type SqlRow } from "../connections/session";
 
 /** A shorter pause is probably between two statements of one request. */
 const MIN_IDLE_MS = 2;
@@ -16,7 +16,6 @@ const LONG_MS = 1_000;
 const MAX_UNCHECKED_KILLS = 200;
 const MAX_CHECKED_KILLS = 20;
 const POLL_MS = 2;
-const ER_NO_SUCH_THREAD = 1094;
 const PICOSECONDS_PER_MS = 1e9;
 
 const STATEMENTS = "performance_schema.events_statements_current WHERE nesting_event_level = 0";

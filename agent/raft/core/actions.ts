@@ -1,7 +1,7 @@
 /** The events that the core consumes and the actions that it produces. types.ts has the caller's contract. */
 import type { GtidText } from "../../../api/mysql/gtid";
 import type { FollowerHealth, MemberId, RaftMessage, RaftTerm } from "../../../api/wire/raft";
-import type { DurableRaftState, ElectionTuning, IntendedMember, ZoneDurabilityPolicy } from "./basicTypes";
+import type { RaftIntent, DurableRaftState, ElectionTuning } from "./basicTypes";
 
 // ---------------------------------------------------------------- events
 
@@ -138,28 +138,12 @@ export type RaftEvent =
    * is part of the action.
    */
   | { readonly type: "mysqldExited" }
-  | {
+  | (RaftIntent & {
       readonly type: "intent";
-      readonly clusterId: string;
       /** The IDs that the cluster had before quorum loss recoveries. */
       readonly formerClusterIds: readonly string[];
-      readonly members: readonly IntendedMember[];
-      readonly initialised: boolean;
-      /**
-       * The cluster is being stopped: the leader does not transfer leadership, and no member becomes a
-       * candidate. Defaults to false.
-       */
-      readonly stopped?: boolean;
-      /** Whether a diverged replica is cloned from another member automatically. Defaults to false. */
-      readonly rebuildDiverged?: boolean;
-      /** The cluster may be bootstrapped only from the data of a backup. Defaults to false. */
-      readonly restored?: boolean;
-      /** If absent, every data voter acknowledges. */
-      readonly zones?: ZoneDurabilityPolicy;
-      /** If absent, commits wait for acknowledgements. */
-      readonly lossy?: { readonly waitMs: number };
       readonly tuning: ElectionTuning;
-    }
+    })
   /**
    * Step one of quorum loss recovery, for a member that is still waiting for the others before it starts
    * mysqld (startWithTail.ts).

@@ -21,6 +21,23 @@ export interface ZoneDurabilityPolicy {
   readonly of: Readonly<Record<string, string>>;
 }
 
+/** The part of the controller's intent that the core keeps. The flags default to false. */
+export interface RaftIntent {
+  readonly clusterId: string;
+  readonly members: readonly IntendedMember[];
+  readonly initialised: boolean;
+  /** The pods are about to stop: the leader does not transfer leadership, and no member becomes a candidate. */
+  readonly stopped?: boolean;
+  /** A diverged replica is cloned from another member automatically. */
+  readonly rebuildDiverged?: boolean;
+  /** The cluster may be bootstrapped only from the data of its backup. */
+  readonly restored?: boolean;
+  /** Commits should be stored in two zones. If absent, every data voter acknowledges. */
+  readonly zones?: ZoneDurabilityPolicy;
+  /** Commits should not wait for replicas. `waitMs` is how long to wait for a failed primary. */
+  readonly lossy?: { readonly waitMs: number };
+}
+
 /** A data voter that left the configuration and may still acknowledge, because no member has seen it stop. */
 export interface RemovedVoter {
   readonly member: MemberId;

@@ -25,14 +25,7 @@
  */
 import type { GtidText } from "../../../api/mysql/gtid";
 import type { RaftAction } from "./actions";
-import type {
-  CHANGE_STAGE,
-  DurableRaftState,
-  IntendedMember,
-  RemovedVoter,
-  ElectionTuning,
-  ZoneDurabilityPolicy,
-} from "./basicTypes";
+import type { RaftIntent, CHANGE_STAGE, DurableRaftState, RemovedVoter, ElectionTuning } from "./basicTypes";
 import type {
   ElectionCause,
   FollowerHealth,
@@ -327,20 +320,7 @@ export interface RaftState {
   /** How long this member has given the others to elect a leader without it. */
   readonly electionWait?: ElectionWait;
   /** The latest intent. Undefined until one arrives. */
-  readonly intent?: {
-    readonly clusterId: string;
-    readonly members: readonly IntendedMember[];
-    readonly initialised: boolean;
-    /** The pods are about to stop, so no member may be the leader. */
-    readonly stopped?: boolean;
-    /** A diverged member is rebuilt automatically. */
-    readonly rebuildDiverged?: boolean;
-    /** The cluster may be bootstrapped only from the data of its backup. */
-    readonly restored?: boolean;
-    /** Commits should be stored in two zones. */
-    readonly zones?: ZoneDurabilityPolicy;
-    /** Commits should not wait for replicas. `waitMs` is how long to wait for a failed primary. */
-    readonly lossy?: { readonly waitMs: number };
+  readonly intent?: RaftIntent & {
     /** When the list of members last changed. */
     readonly since?: number;
   };

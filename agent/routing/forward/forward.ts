@@ -97,11 +97,11 @@ function findNewPrimary({
 
 /** A client that logs in before the new primary is writable is rejected and must reconnect. */
 async function waitUntilWritable(
-  { isWritablePrimary: isOpen }: ClientForwardingOptions,
+  { isWritablePrimary }: ClientForwardingOptions,
   successor: string | undefined,
 ): Promise<void> {
   if (successor !== undefined)
-    await poll(async () => (await isOpen(successor)) || undefined, WRITABLE_TIMEOUT_MS);
+    await poll(async () => (await isWritablePrimary(successor)) || undefined, WRITABLE_TIMEOUT_MS);
 }
 
 /** Polls until there is a result. Returns undefined if there is none within `limitMs`. */

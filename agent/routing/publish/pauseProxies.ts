@@ -3,8 +3,7 @@
  * before a switchover, and mysqld stops accepting writes only once they have paused, so their clients see no
  * errors. A proxy confirms that it has applied a route by sending the route's tag with its next poll.
  */
-import type { AgentRoute } from "../../../api/wire/route";
-import { ROUTE_LONG_POLL_MS } from "../../../api/wire/route";
+import { ROUTE_LONG_POLL_MS, type AgentRoute } from "../../../api/wire/route";
 
 /** A proxy that has not polled for this long is forgotten. */
 const PROXY_EXPIRY_MS = 2 * ROUTE_LONG_POLL_MS;

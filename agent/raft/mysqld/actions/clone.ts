@@ -49,18 +49,17 @@ const MAX_STALL_MS = 900_000;
 export const cloneFromDonor: MysqldActionHandler<"clone"> = async (context, action) => {
   const { server, term } = context;
   const end = await server.withoutExitReports(async (): Promise<MysqldActionEvent> => {
-    const {
-      isDataIntact: whole,
-      sharedGtids,
-      abortReason,
-    } = await prepare(context, await includeRemoteClusterGtids(server, action));
+    const { isDataIntact, sharedGtids, abortReason } = await prepare(
+      context,
+      await includeRemoteClusterGtids(server, action),
+    );
     if (abortReason !== undefined) return { type: "cloneAborted", term, reason: abortReason };
     try {
       const source = await selectDonor(server, action, findLastBarrierTerm(sharedGtids, action.clusterId));
       const role = source.donor === action.leader ? "primary" : "replica";
       await runClone(server, source, action.urgent === true ? "nobody" : role);
     } catch (error) {
-      if (whole && (await isDataIntact(server, error)))
+      if (isDataIntact && (await isDataIntactAfterError(server, error)))
         return {
           type: "cloneAborted",
           term,
@@ -71,7 +70,7 @@ export const cloneFromDonor: MysqldActionHandler<"clone"> = async (context, acti
     }
     await startOnClonedData(server);
     const has = computeReceivedGtids(await server.readGtidSets(server.session("clone")));
-    return { type: "cloned", term, hasAllReceived: whole && containsGtidText(has, sharedGtids) };
+    return { type: "cloned", term, hasAllReceived: isDataIntact && containsGtidText(has, sharedGtids) };
   });
   return [end, await buildMysqldReadyEvent(server)];
 };
@@ -165,7 +164,7 @@ const STARTED_STAGES_QUERY = `SELECT stage FROM performance_schema.clone_progres
  * clone_status may still describe the previous clone. Only an error from the CLONE statement itself proves
  * that it has ended.
  */
-async function isDataIntact(server: MysqldServer, error: unknown): Promise<boolean> {
+async function isDataIntactAfterError(server: MysqldServer, error: unknown): Promise<boolean> {
   const session = server.session("control");
   if (!(error instanceof NoDonorError)) {
     if (!(error instanceof Error) || getMysqlErrorNumber(error.cause) === undefined) return false;
