@@ -1,19 +1,11 @@
-/**
- * A small, fast pseudorandom generator (Mulberry32). The same seed reproduces a simulation event for event.
- */
+import { createSeededRandom, type RandomNumberSource } from "../kit/random";
+
+/** The same seed reproduces a simulation event for event. */
 export class SeededRandom {
-  private state: number;
+  readonly next: RandomNumberSource;
 
   constructor(seed: number) {
-    this.state = (Math.imul(seed ^ 0x9e3779b9, 0x85ebca6b) ^ seed) >>> 0;
-  }
-
-  /** Returns a number in [0, 1). */
-  next(): number {
-    this.state = (this.state + 0x6d2b79f5) >>> 0;
-    let mixed = Math.imul(this.state ^ (this.state >>> 15), this.state | 1);
-    mixed ^= mixed + Math.imul(mixed ^ (mixed >>> 7), mixed | 61);
-    return ((mixed ^ (mixed >>> 14)) >>> 0) / 4294967296;
+    this.next = createSeededRandom(Math.imul(seed ^ 0x9e3779b9, 0x85ebca6b) ^ seed);
   }
 
   between(low: number, high: number): number {
