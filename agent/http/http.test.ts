@@ -68,10 +68,11 @@ async function sendRequest(
   return { status: reply.status, body: json ? (JSON.parse(text) as unknown) : text };
 }
 
+const no = (): never => {
+  throw new Error("not expected");
+};
+
 function stubApi(change: Partial<AgentApi> = {}): AgentApi {
-  const no = (): never => {
-    throw new Error("not expected");
-  };
   return {
     status: () => status,
     putIntent: no,
@@ -82,6 +83,23 @@ function stubApi(change: Partial<AgentApi> = {}): AgentApi {
     publish: no,
     recover: no,
     upgradeAgent: no,
+    countConnections: no,
+    drainConnections: no,
+    handleSiteCommand: no,
+    readPrimaryAddresses: no,
+    restore: no,
+    verify: no,
+    testDisk: no,
+    checksum: no,
+    findRemovedFeatures: no,
+    topStatements: no,
+    statementExample: no,
+    listSessions: no,
+    killSessions: no,
+    accounts: no,
+    putAccounts: no,
+    inspectAccounts: no,
+    putPasswords: no,
     ...change,
   };
 }
@@ -192,6 +210,7 @@ test("each probe returns 200 or 503 independently", async () => {
     servesReads: () => true,
     status: () => status,
     metrics: async () => "",
+    pollRoute: no,
     metricsContentType: "text/plain",
   };
   const codes = await Promise.all(

@@ -22,8 +22,16 @@ function startRunner({ agent: { state, localNow } }) {
   const runner = createRaftRunner(state, {
     core: { step, getNextTimerDeadline },
     store: { save },
-    mysql: { renewLease: (until) => leases.push(until), start() {}, supersede() {} },
+    mysql: {
+      renewLease: (until) => leases.push(until),
+      start() {},
+      supersede() {},
+      suspend() {},
+      async setWatchdogArmed() {},
+    },
     peers: {
+      sendByName() {},
+      probe: async () => "unreachable",
       send(to, message) {
         sent.push(message.type);
         if (message.type !== "keepAlive") return;
@@ -36,7 +44,15 @@ function startRunner({ agent: { state, localNow } }) {
         setTimeout(() => runner.post({ type: "message", message: reply }), 1);
       },
     },
-    publisher: { onMemberChange() {}, announce() {} },
+    publisher: {
+      publishPrimary() {},
+      publishBeforeSwitchover() {},
+      onMemberChange() {},
+      announce() {},
+      getProxyDelayMs: () => 0,
+    },
+    gate: { open() {}, close() {} },
+    exit: async () => undefined,
     clock: {
       now,
       random: () => 0.5,
@@ -57,7 +73,7 @@ async function startSavingLeader(voters) {
   const { leader } = simulateHealthyCluster({ shape: { voters } });
   const fixture = startRunner(leader);
   const { intent, tuning } = leader.agent.state;
-  fixture.runner.post({ ...intent, type: "intent", tuning, lossy: {} });
+  fixture.runner.post({ ...intent, type: "intent", tuning, lossy: { waitMs: 0 } });
   await vi.advanceTimersByTimeAsync(200);
   expect(fixture.save).toHaveBeenCalledOnce();
   fixture.sent.length = 0;

@@ -55,7 +55,7 @@ async function startAgent(played: FakeGroupMember): Promise<void> {
   const { name, port, events, publishedTerms } = played;
   const store = {
     durable: records.get(played) ?? createAgentStateRecord(name, "00000001").durable,
-    restored: false,
+    isRestored: false,
     save(durable: typeof store.durable) {
       records.set(played, (store.durable = durable));
       return Promise.resolve();
@@ -82,6 +82,7 @@ async function startAgent(played: FakeGroupMember): Promise<void> {
     },
     topologyPublisher: {
       publishPrimary: (epoch) => void publishedTerms.push(epoch),
+      publishBeforeSwitchover: () => undefined,
       announce: (event) => void events.push(event),
       getProxyDelayMs: () => 0,
       onMemberChange: () => undefined,

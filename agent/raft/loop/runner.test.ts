@@ -33,8 +33,9 @@ function createFixture(
   const lines = [...script];
   const pending: (() => void)[] = [];
   const mysql = {
-    start: (term, verb) => calls.push(`verb ${verb.name} ${term}`),
+    start: (term, action) => calls.push(`verb ${action.name} ${term}`),
     supersede: (term) => calls.push(`supersede ${term}`),
+    suspend: () => calls.push("suspend"),
     renewLease: (until) => calls.push(`beat ${until}`),
     setWatchdogArmed: (armed) => {
       calls.push(`watchdog ${armed}`);
@@ -75,11 +76,16 @@ function createFixture(
         return new Promise<void>((resolve) => pending.push(resolve));
       },
     },
-    mysql: mysql as unknown as MysqldActionPort,
-    peers: { send: (to) => calls.push(`send ${to}`), sendByName: (to) => calls.push(`sendByName ${to}`) },
+    mysql,
+    peers: {
+      send: (to) => calls.push(`send ${to}`),
+      sendByName: (to) => calls.push(`sendByName ${to}`),
+      probe: () => Promise.resolve("unreachable"),
+    },
     publisher: {
       publishPrimary: (term) => calls.push(`publish ${term}`),
-      announce: (told) => calls.push(`tell ${told.type}`),
+      publishBeforeSwitchover: (term) => calls.push(`publish ahead ${term}`),
+      announce: (event) => calls.push(`tell ${event.type}`),
       onMemberChange: () => undefined,
       getProxyDelayMs: () => result.proxiesBusyMs,
     },

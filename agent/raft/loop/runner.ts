@@ -38,7 +38,10 @@ import type { AgentLogger } from "../../runtime/log";
 export interface RaftRunnerPorts {
   readonly core: RaftCorePort;
   readonly store: StateStorePort;
-  readonly mysql: MysqldActionPort;
+  readonly mysql: Pick<
+    MysqldActionPort,
+    "start" | "supersede" | "renewLease" | "suspend" | "setWatchdogArmed"
+  >;
   readonly peers: PeerMessagingPort;
   readonly publisher: RaftPublisherPort;
   readonly gate: PrimaryGatePort;

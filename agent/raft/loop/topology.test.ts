@@ -45,9 +45,16 @@ function member(intent?: ClusterIntent) {
       save: (durable) => Promise.resolve(void saved.push(durable)),
     },
     mysql: mysql as unknown as RaftTopologyOptions["mysql"],
-    peers: { send: quiet, sendByName: quiet, recordSender: quiet, learnAddresses: quiet },
+    peers: {
+      send: quiet,
+      sendByName: quiet,
+      recordSender: quiet,
+      learnAddresses: quiet,
+      probe: () => Promise.resolve("unreachable"),
+    },
     topologyPublisher: {
       publishPrimary: quiet,
+      publishBeforeSwitchover: quiet,
       announce: quiet,
       getProxyDelayMs: () => 0,
       onMemberChange: quiet,

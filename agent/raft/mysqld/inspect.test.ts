@@ -66,7 +66,9 @@ function createAgentMysqld(readOnlyTimeoutMs = 100, relaxed = false) {
     secrets: () => Promise.resolve({ system: { username: "porpoise", password: "" } }),
     hostState: {
       bootRecord: { bootId: "boot", running: true, relaxed },
+      durable: { clusterId: "" },
       mustHaveData: true,
+      isRestored: false,
       saveHost: () => Promise.resolve(),
     },
     limits: { readOnlyTimeoutMs, observeIntervalMs: 60_000 },
