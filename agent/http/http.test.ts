@@ -104,20 +104,15 @@ function stubApi(change: Partial<AgentApi> = {}): AgentApi {
   };
 }
 const allowAll = (): boolean => true;
+const createApp = (change?: Partial<AgentApi>): Express => createAgentApiApp(stubApi(change), allowAll);
 
 test("PUT /v1/intent returns the current generation, even when it rejects an older intent", async () => {
-  const taken = createAgentApiApp(
-    stubApi({ putIntent: async () => ({ accepted: true, changed: true, intent }) }),
-    allowAll,
-  );
+  const taken = createApp({ putIntent: async () => ({ accepted: true, changed: true, intent }) });
   expect(await sendRequest(taken, "PUT", "/v1/intent", intent)).toEqual({
     status: 200,
     body: { generation: 4 },
   });
-  const older = createAgentApiApp(
-    stubApi({ putIntent: async () => ({ accepted: false, status: 409, reason: "older" }) }),
-    allowAll,
-  );
+  const older = createApp({ putIntent: async () => ({ accepted: false, status: 409, reason: "older" }) });
   expect(await sendRequest(older, "PUT", "/v1/intent", intent)).toEqual({
     status: 409,
     body: { generation: 4, reason: "older" },
@@ -125,24 +120,18 @@ test("PUT /v1/intent returns the current generation, even when it rejects an old
 });
 
 test("GET /v1/status returns the member's status", async () => {
-  expect(await sendRequest(createAgentApiApp(stubApi(), allowAll), "GET", "/v1/status")).toEqual({
-    status: 200,
-    body: status,
-  });
+  expect(await sendRequest(createApp(), "GET", "/v1/status")).toEqual({ status: 200, body: status });
 });
 
 test("POST /v1/raft accepts larger bodies than other endpoints", async () => {
-  const app = createAgentApiApp(stubApi({ handlePeerMessage: () => undefined }), allowAll);
+  const app = createApp({ handlePeerMessage: () => undefined });
   const knownUuids = Array.from({ length: 50_000 }, () => intent.clusterId);
   expect((await sendRequest(app, "POST", "/v1/raft", { knownUuids })).status).toBe(204);
   expect((await sendRequest(app, "POST", "/v1/transfer", { knownUuids })).status).toBe(413);
 });
 
 test("POST /v1/transfer returns the reason for a rejection", async () => {
-  const app = createAgentApiApp(
-    stubApi({ switchover: () => ({ accepted: false, reason: "shop-0 is not the leader" }) }),
-    allowAll,
-  );
+  const app = createApp({ switchover: () => ({ accepted: false, reason: "shop-0 is not the leader" }) });
   expect(await sendRequest(app, "POST", "/v1/transfer", { reason: "test" })).toEqual({
     status: 409,
     body: { accepted: false, reason: "shop-0 is not the leader" },
@@ -162,26 +151,16 @@ test("POST /v1/publish maps the outcome of the conditional write to an HTTP stat
     [{ result: "foreign", reason: "not ours" }, 409],
     [{ result: "unreachable", reason: "no route" }, 502],
   ] as const;
-  for (const [outcome, code] of outcomes)
-    expect(
-      (
-        await sendRequest(
-          createAgentApiApp(stubApi({ publish: async () => outcome }), allowAll),
-          "POST",
-          "/v1/publish",
-          request,
-        )
-      ).status,
-    ).toBe(code);
-  const bad = await sendRequest(createAgentApiApp(stubApi(), allowAll), "POST", "/v1/publish", {
-    ...request,
-    endpoints: [{}],
-  });
+  for (const [outcome, code] of outcomes) {
+    const app = createApp({ publish: async () => outcome });
+    expect((await sendRequest(app, "POST", "/v1/publish", request)).status).toBe(code);
+  }
+  const bad = await sendRequest(createApp(), "POST", "/v1/publish", { ...request, endpoints: [{}] });
   expect(bad).toEqual({ status: 400, body: { reason: "endpoints[0].instance must be a name; got nothing" } });
 });
 
 test("errors and unknown paths return a reason without a stack trace", async () => {
-  const app = createAgentApiApp(stubApi(), allowAll);
+  const app = createApp();
   expect(await sendRequest(app, "POST", "/v1/transfer", {})).toEqual({
     status: 500,
     body: { reason: "not expected" },
@@ -193,12 +172,7 @@ test("errors and unknown paths return a reason without a stack trace", async () 
 });
 
 test("does not echo an invalid JSON body, which may contain passwords", async () => {
-  const answer = await sendRequest(
-    createAgentApiApp(stubApi(), allowAll),
-    "POST",
-    "/v1/passwords",
-    "hunter2",
-  );
+  const answer = await sendRequest(createApp(), "POST", "/v1/passwords", "hunter2");
   expect(answer).toEqual({ status: 400, body: { reason: "the request body is not valid JSON" } });
 });
 

@@ -105,9 +105,15 @@ const findLeader = (members: readonly FakeGroupMember[]): FakeGroupMember | unde
 const isHealthy = (members: readonly FakeGroupMember[]) => () =>
   findLeader(members) !== undefined && members.every(({ topology }) => topology.isReady());
 
-test("empty members bootstrap one group with one leader", async () => {
+/** Returns the primary and the two secondaries of a healthy group. */
+async function startHealthyGroup(): Promise<FakeGroupMember[]> {
   const members = await start();
   await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  return members;
+}
+
+test("empty members bootstrap one group with one leader", async () => {
+  const members = await startHealthyGroup();
   expect(members.flatMap(({ commands }) => commands).sort()).toEqual(["found", "join", "join"]);
   const [first] = members;
   expect(first?.topology.member()).toMatchObject({ role: "primary", leadership: "open", epoch: 2 });
@@ -124,8 +130,7 @@ test("empty members bootstrap one group with one leader", async () => {
 });
 
 test("a crashed group primary is replaced, rejoins, and becomes primary again on request", async () => {
-  const members = await start();
-  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  const members = await startHealthyGroup();
   const [first, second] = members;
   first?.crash();
   await waitUntil("another member is the leader", () => findLeader(members) === second);
@@ -139,8 +144,7 @@ test("a crashed group primary is replaced, rejoins, and becomes primary again on
 });
 
 test("a primary reopens in the same epoch if MySQL rejects the switchover after it has closed", async () => {
-  const members = await start();
-  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  const members = await startHealthyGroup();
   const primary = findLeader(members)!;
   await new Promise<void>((closed) => {
     primary.port.switchPrimary = () => {
@@ -155,8 +159,7 @@ test("a primary reopens in the same epoch if MySQL rejects the switchover after 
 });
 
 test("an expelled primary closes because of its peers' reports, even if its mysqld has not noticed", async () => {
-  const members = await start();
-  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  const members = await startHealthyGroup();
   const [first, ...others] = members;
   first?.freeze();
   await waitUntil("another member is the leader", () => findLeader(others) !== undefined);
@@ -166,8 +169,7 @@ test("an expelled primary closes because of its peers' reports, even if its mysq
 });
 
 test("after all members crash, the one with the most transactions bootstraps the group and the others join", async () => {
-  const members = await start();
-  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  const members = await startHealthyGroup();
   intent = { ...intent, initialised: true };
   const [, , third] = members;
   for (const member of members) member.crash();
@@ -178,8 +180,7 @@ test("after all members crash, the one with the most transactions bootstraps the
 });
 
 test("a terminating primary switches over before it leaves the group", async () => {
-  const members = await start();
-  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  const members = await startHealthyGroup();
   const [first, ...others] = members;
   first?.topology.close();
   await waitUntil("the agent has exited", () => first?.hasAgentExited === true);
@@ -188,8 +189,7 @@ test("a terminating primary switches over before it leaves the group", async () 
 });
 
 test("a removed member leaves the group and reports that it is no longer a voter", async () => {
-  const members = await start();
-  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  const members = await startHealthyGroup();
   intent = { ...intent, members: intent.members.slice(0, 2) };
   const voters = (): unknown[] =>
     members.map(({ topology }) => topology.member().configuration?.voters.length);
@@ -198,8 +198,7 @@ test("a removed member leaves the group and reports that it is no longer a voter
 });
 
 test("restarting the agent leaves the group primary open in the same epoch", async () => {
-  const members = await start();
-  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  const members = await startHealthyGroup();
   const [first] = members;
   if (first) await startAgent(first);
   expect(first?.topology.member()).toMatchObject({ leadership: "open", epoch: 2 });
@@ -207,8 +206,7 @@ test("restarting the agent leaves the group primary open in the same epoch", asy
 });
 
 test("after a replication password rotation, the members rejoin one at a time and the group has a leader", async () => {
-  const members = await start();
-  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  const members = await startHealthyGroup();
   for (const member of members) member.isPasswordOutdated = true;
   await waitUntil(
     "all members have the new password",
@@ -224,8 +222,7 @@ test("after a replication password rotation, the members rejoin one at a time an
 });
 
 test("after quorum loss recovery, returning members discard their data and join under the new cluster ID", async () => {
-  const members = await start();
-  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  const members = await startHealthyGroup();
   intent = { ...intent, initialised: true };
   const [first, second, third] = members;
   for (const member of members) member.crash();
@@ -251,8 +248,7 @@ test("after quorum loss recovery, returning members discard their data and join 
 });
 
 test("after an in-place restore, the old group never reopens and its members clone the restored data", async () => {
-  const members = await start();
-  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  const members = await startHealthyGroup();
   const [first, ...others] = members as [FakeGroupMember, ...FakeGroupMember[]];
   expect(first.topology.getSwapReadiness().blockedReason).toMatch(/has not closed to clients yet/);
   intent = { ...intent, initialised: true, stopped: true };
@@ -290,8 +286,7 @@ test("after an in-place restore, the old group never reopens and its members clo
 });
 
 test("multi-primary mode gives each member its own AUTO_INCREMENT offset, keeps one leader and can be reverted", async () => {
-  const members = await start();
-  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  const members = await startHealthyGroup();
   const [first, second] = members;
   const writers = (): readonly string[] => findLeader(members)?.topology.report().group?.writers ?? [];
   intent = { ...intent, initialised: true, writers: "all" };
@@ -330,8 +325,7 @@ test("multi-primary mode gives each member its own AUTO_INCREMENT offset, keeps 
 });
 
 test("a group keeps a single primary for as long as it replicates from another site", async () => {
-  const members = await start();
-  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  const members = await startHealthyGroup();
   const { port } = members[0];
   const site = { phase: "follows", epoch: 0 };
   const { observeGroup, snapshot } = port as GroupMysqldPort;
@@ -353,13 +347,6 @@ test("a group keeps a single primary for as long as it replicates from another s
     LIMIT_MS,
   );
 });
-
-/** Returns the primary and the two secondaries of a healthy group. */
-async function startHealthyGroup(): Promise<FakeGroupMember[]> {
-  const members = await start();
-  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
-  return members;
-}
 
 async function setLag(
   primary: FakeGroupMember,

@@ -3,11 +3,13 @@ import { createDurableRaftState, createInitialRaftState, computeElectionTuning, 
 import type { ClusterIntent } from "../../../api/wire/intent";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import {
+  sampleCandidateRole,
   sampleLeaderRole,
   samplePeerState as samplePeer,
   sampleVoteRequest,
 } from "../../../test/samples/raft";
 import type {
+  CandidateRole,
   DurableRaftState,
   FollowerRole,
   LeaderRole,
@@ -58,6 +60,8 @@ const follower = (change: Partial<FollowerRole> = {}): FollowerRole => ({
 });
 const leader = (phase: LeaderRole["phase"], change: Partial<LeaderRole> = {}): LeaderRole =>
   sampleLeaderRole({ phase, leaseUntil: 1500, peers: {}, ...change });
+const candidate = (role: CandidateRole["role"]): CandidateRole =>
+  sampleCandidateRole({ role, term: 4, votes: ["shop-0.a"], startedAt: 0, logSummary: undefined });
 const vote = sampleVoteRequest({ from: "shop-2.c", term: 4 });
 
 const phases: { name: string; state: RaftState; lagMs?: number; expectedMessage: string }[] = [
@@ -144,30 +148,12 @@ const phases: { name: string; state: RaftState; lagMs?: number; expectedMessage:
   },
   {
     name: "pre-candidate",
-    state: voter({
-      role: {
-        role: "preCandidate",
-        term: 4,
-        votes: ["shop-0.a"],
-        transferTerm: 0,
-        cause: "leader-silent",
-        startedAt: 0,
-      },
-    }),
+    state: voter({ role: candidate("preCandidate") }),
     expectedMessage: "no primary is reachable; checking whether it could be elected in term 4 (1 of 2 votes)",
   },
   {
     name: "candidate",
-    state: voter({
-      role: {
-        role: "candidate",
-        term: 4,
-        votes: ["shop-0.a"],
-        transferTerm: 0,
-        cause: "leader-silent",
-        startedAt: 0,
-      },
-    }),
+    state: voter({ role: candidate("candidate") }),
     expectedMessage: "requesting votes to become primary in term 4 (1 of 2 votes)",
   },
   {
@@ -313,93 +299,43 @@ describe("serving state, readiness and role", () => {
     state: RaftState;
     gateOpen?: boolean;
     now?: number;
-    primary: boolean;
-    replica: boolean;
+    primary?: true;
+    replica?: true;
     role: string;
   }[] = [
-    {
-      name: "open leader",
-      state: voter({ role: leader("open") }),
-      primary: true,
-      replica: false,
-      role: "primary",
-    },
-    {
-      name: "I7: lease expired",
-      state: voter({ role: leader("open") }),
-      now: 1500,
-      primary: false,
-      replica: false,
-      role: "primary",
-    },
-    {
-      name: "I7: gate closed",
-      state: voter({ role: leader("open") }),
-      gateOpen: false,
-      primary: false,
-      replica: false,
-      role: "primary",
-    },
-    {
-      name: "leader not open",
-      state: voter({ role: leader("opening") }),
-      primary: false,
-      replica: false,
-      role: "replica",
-    },
-    {
-      name: "switching over",
-      state: voter({ role: leader("quiescing") }),
-      primary: false,
-      replica: false,
-      role: "replica",
-    },
-    { name: "follower", state: voter({ role: follower() }), primary: false, replica: true, role: "replica" },
-    {
-      name: "re-pointing",
-      state: voter({ role: follower({ followStatus: "requested" }) }),
-      primary: false,
-      replica: false,
-      role: "replica",
-    },
+    { name: "open leader", state: voter({ role: leader("open") }), primary: true, role: "primary" },
+    { name: "I7: lease expired", state: voter({ role: leader("open") }), now: 1500, role: "primary" },
+    { name: "I7: gate closed", state: voter({ role: leader("open") }), gateOpen: false, role: "primary" },
+    { name: "leader not open", state: voter({ role: leader("opening") }), role: "replica" },
+    { name: "switching over", state: voter({ role: leader("quiescing") }), role: "replica" },
+    { name: "follower", state: voter({ role: follower() }), replica: true, role: "replica" },
+    { name: "re-pointing", state: voter({ role: follower({ followStatus: "requested" }) }), role: "replica" },
     {
       name: "mysqld offline",
       state: voter({ role: follower(), health: { serving: false, lagMs: 0, address: "" } }),
-      primary: false,
-      replica: false,
       role: "replica",
     },
-    {
-      name: "I9: diverged",
-      state: voter({ role: follower(), on: { quarantined: "u:1" } }),
-      primary: false,
-      replica: false,
-      role: "unknown",
-    },
+    { name: "I9: diverged", state: voter({ role: follower(), on: { quarantined: "u:1" } }), role: "unknown" },
     {
       name: "learner",
       state: voter({ role: follower(), on: { config: { ...config, voters: ["shop-1.b"] } } }),
-      primary: false,
       replica: true,
       role: "learner",
     },
-    {
-      name: "no configuration",
-      state: voter({ on: { config: undefined } }),
-      primary: false,
-      replica: false,
-      role: "unknown",
-    },
+    { name: "no configuration", state: voter({ on: { config: undefined } }), role: "unknown" },
   ];
-  test.each(cases)("$name", ({ state, gateOpen = true, now = 1000, primary, replica, role }) => {
-    const input = { state, now, gateOpen };
-    expect([
-      isServingAsPrimary(input),
-      isServingAsReplica(state),
-      isRaftMemberReady(input),
-      getMemberRole(state),
-    ]).toEqual([primary, replica, primary || replica, role]);
-  });
+  test.each(cases)(
+    "$name",
+    ({ state, gateOpen = true, now = 1000, primary = false, replica = false, role }) => {
+      const input = { state, now, gateOpen };
+      expect([
+        isServingAsPrimary(input),
+        isServingAsReplica(state),
+        isRaftMemberReady(input),
+        getMemberRole(state),
+      ]).toEqual([primary, replica, primary || replica, role]);
+    },
+  );
 });
 
 test("a rejoined replica is not ready until it has caught up", () => {
@@ -420,7 +356,6 @@ test("only the leader reports the number of responsive voters", () => {
       report: buildRaftStatusReport(input),
       ready: isRaftMemberReady(input),
       snapshot: {},
-
       instance: "shop-0",
       agentVersion: "1",
       history: EMPTY_MEMBER_HISTORY,

@@ -11,6 +11,13 @@ import type { SqlRow } from "../../mysqld/connections/session";
 const STATUS = "Rpl_semi_sync_source_";
 const off: SqlRow[] = [{ Variable_name: `${STATUS}status`, Value: "OFF" }];
 const guard = { check: async () => undefined, reset: () => undefined };
+const LIMITS = {
+  monitorIntervalMs: 1,
+  nudgeAfterMs: 75,
+  probeIntervalMs: 5_000,
+  stallTimeoutMs: 10_000,
+  diskFullTimeoutMs: 1_000,
+};
 /** A generous timeout, so that a slow machine does not fail the test. */
 const WAIT_OPTIONS = { timeout: 10_000 };
 
@@ -24,13 +31,7 @@ async function startMonitor(requiredAcks: number) {
   const server = {
     requiredAcks,
     hasBarrierStarted: false,
-    limits: {
-      monitorIntervalMs: 1,
-      nudgeAfterMs: 75,
-      probeIntervalMs: 5_000,
-      stallTimeoutMs: 10_000,
-      diskFullTimeoutMs: 1_000,
-    },
+    limits: LIMITS,
     options: { log: () => undefined, paths: { datadir: "/" } },
     session: () => ({ query, batch: async () => [await query()], abort: () => undefined }),
     kill,
@@ -78,13 +79,7 @@ test("reports an unresponsive primary as stalled, once", async () => {
     requiredAcks: 1,
     hasBarrierStarted: false,
     options: { log: () => undefined, paths: { datadir: "/" } },
-    limits: {
-      monitorIntervalMs: 1,
-      nudgeAfterMs: 75,
-      probeIntervalMs: 5_000,
-      stallTimeoutMs: 40,
-      diskFullTimeoutMs: 1_000,
-    },
+    limits: { ...LIMITS, stallTimeoutMs: 40 },
     session: () => ({ batch: () => Promise.reject(new Error("no answer within 1000 ms")) }),
   };
   const emit = vi.fn();
@@ -114,13 +109,7 @@ test.each([
     requiredAcks: 1,
     hasBarrierStarted: true,
     options: { log: () => undefined, paths: { datadir: "/" } },
-    limits: {
-      monitorIntervalMs: 50,
-      nudgeAfterMs: 75,
-      probeIntervalMs: 5_000,
-      stallTimeoutMs: 10_000,
-      diskFullTimeoutMs: 1_000,
-    },
+    limits: { ...LIMITS, monitorIntervalMs: 50 },
     session(purpose: string) {
       used.add(purpose);
       return { query: async () => on, batch: async () => [on], abort: () => undefined };
@@ -153,13 +142,7 @@ describe("when a client's lock blocks the probe", () => {
       requiredAcks: 1,
       hasBarrierStarted: false,
       options: { log: () => undefined, paths: { datadir: join(directory, "mysql") } },
-      limits: {
-        monitorIntervalMs: 1,
-        nudgeAfterMs: 75,
-        probeIntervalMs: 5,
-        stallTimeoutMs: 200,
-        diskFullTimeoutMs: 200,
-      },
+      limits: { ...LIMITS, probeIntervalMs: 5, stallTimeoutMs: 200, diskFullTimeoutMs: 200 },
       session: (purpose: string) => ({
         query: () => new Promise(() => undefined),
         batch: () =>
