@@ -14,7 +14,8 @@ import {
   listPersistedStates,
   summariseRaftActions,
 } from "../../../test/samples/raft";
-import { step, type RaftEvent } from "./index";
+import { applyEvent, deliverMessage, summariseStep } from "../../../test/samples/raftSteps";
+import type { RaftEvent } from "./index";
 
 const abstainer = () =>
   sampleRaftState({
@@ -28,44 +29,30 @@ const observed = (received: string): RaftEvent => ({
 });
 
 test("a cloned member abstains until it has a marker that it requested after the clone", () => {
-  const [asking, first] = step(abstainer(), observed(""), RAFT_STEP_INPUT);
+  const [asking, first] = applyEvent(abstainer(), observed(""));
   expect(summariseRaftActions(first)).toEqual([`send markerRequest ${MEMBER_B}`]);
-  const [waiting, second] = step(
-    asking,
-    {
-      type: "message",
-      message: {
-        type: "markerReply",
-        clusterId: RAFT_CLUSTER_ID,
-        from: MEMBER_B,
-        term: 7,
-        marker: `${SERVER_UUID_B}:5`,
-        asked: RAFT_STEP_INPUT.now,
-      },
-    },
-    RAFT_STEP_INPUT,
-  );
+  const [waiting, second] = deliverMessage(asking, {
+    type: "markerReply",
+    clusterId: RAFT_CLUSTER_ID,
+    from: MEMBER_B,
+    term: 7,
+    marker: `${SERVER_UUID_B}:5`,
+    asked: RAFT_STEP_INPUT.now,
+  });
   expect(listPersistedStates(second)).toEqual([]);
-  expect(step(waiting, observed(`${SERVER_UUID_B}:1-4`), RAFT_STEP_INPUT)[0].durable.abstain).toBe(true);
-  expect(step(waiting, observed(`${SERVER_UUID_B}:1-5`), RAFT_STEP_INPUT)[0].durable.abstain).toBe(false);
+  expect(applyEvent(waiting, observed(`${SERVER_UUID_B}:1-4`))[0].durable.abstain).toBe(true);
+  expect(applyEvent(waiting, observed(`${SERVER_UUID_B}:1-5`))[0].durable.abstain).toBe(false);
 });
 
 test("an unsolicited marker does not end abstention", () => {
-  const [after] = step(
-    abstainer(),
-    {
-      type: "message",
-      message: {
-        type: "markerReply",
-        clusterId: RAFT_CLUSTER_ID,
-        from: MEMBER_B,
-        term: 7,
-        marker: "",
-        asked: RAFT_STEP_INPUT.now,
-      },
-    },
-    RAFT_STEP_INPUT,
-  );
+  const [after] = deliverMessage(abstainer(), {
+    type: "markerReply",
+    clusterId: RAFT_CLUSTER_ID,
+    from: MEMBER_B,
+    term: 7,
+    marker: "",
+    asked: RAFT_STEP_INPUT.now,
+  });
   expect(after.durable.abstain).toBe(true);
 });
 
@@ -82,8 +69,7 @@ test("a late reply to an earlier marker request does not end abstention", () => 
     term: 7,
     marker: `${SERVER_UUID_B}:5`,
   } as const;
-  const after = (at: number) =>
-    step(asked, { type: "message", message: { ...reply, asked: at } }, RAFT_STEP_INPUT)[0].durable;
+  const after = (at: number) => deliverMessage(asked, { ...reply, asked: at })[0].durable;
   expect(after(RAFT_STEP_INPUT.now - 5_000).abstain).toBe(true);
   expect(after(RAFT_STEP_INPUT.now).abstain).toBe(false);
 });
@@ -93,11 +79,9 @@ test("the leader writes a requested marker only when it is open", () => {
     type: "message",
     message: { type: "markerRequest", clusterId: RAFT_CLUSTER_ID, from: MEMBER_B, term: 7, asked: 1 },
   };
-  expect(summariseRaftActions(step(sampleLeaderState(), request, RAFT_STEP_INPUT)[1])).toEqual([
+  expect(summariseStep(applyEvent(sampleLeaderState(), request))).toEqual([
     "verb mark",
     `send markerReply ${MEMBER_B}`,
   ]);
-  expect(
-    summariseRaftActions(step(sampleLeaderState({ phase: "draining" }), request, RAFT_STEP_INPUT)[1]),
-  ).toEqual([]);
+  expect(summariseStep(applyEvent(sampleLeaderState({ phase: "draining" }), request))).toEqual([]);
 });

@@ -6,19 +6,20 @@ import {
   MEMBER_A,
   MEMBER_B,
   MEMBER_C,
-  sampleHeartbeat,
-  RAFT_STEP_INPUT,
   sampleLeaderState,
   sampleRaftState,
   listSentMessages,
   SAMPLE_RAFT_TUNING,
   summariseRaftActions,
 } from "../../../test/samples/raft";
-import { createDurableRaftState, createInitialRaftState, step } from "./index";
-import type { RaftEvent, HeartbeatMessage, RaftState } from "./index";
-
-const receiveHeartbeat = (state: RaftState, more: Partial<HeartbeatMessage> = {}) =>
-  step(state, { type: "message", message: sampleHeartbeat(more) }, RAFT_STEP_INPUT);
+import { applyEvent, receiveHeartbeat } from "../../../test/samples/raftSteps";
+import {
+  createDurableRaftState,
+  createInitialRaftState,
+  step,
+  type RaftEvent,
+  type RaftState,
+} from "./index";
 
 describe("cluster bootstrap", () => {
   const emptyMember = (id: string): RaftState => ({
@@ -42,7 +43,7 @@ describe("cluster bootstrap", () => {
   const applyEvents = (state: RaftState, ...events: RaftEvent[]) =>
     events.reduce(
       ([current, all], event) => {
-        const [next, actions] = step(current, event, RAFT_STEP_INPUT);
+        const [next, actions] = applyEvent(current, event);
         return [next, [...all, ...actions]] as const;
       },
       [state, []] as readonly [RaftState, readonly ReturnType<typeof step>[1][number][]],
@@ -124,7 +125,7 @@ describe("cluster bootstrap", () => {
 
   test("a voter that missed the bootstrap message receives it in response to its hello", () => {
     const [founder] = applyEvents(emptyMember(MEMBER_A), intent, hello(MEMBER_B), hello(MEMBER_C));
-    const [, actions] = step(founder, hello(MEMBER_B), RAFT_STEP_INPUT);
+    const [, actions] = applyEvent(founder, hello(MEMBER_B));
     const [joined] = applyEvents(emptyMember(MEMBER_B), intent, {
       type: "message",
       message: listSentMessages(actions)[0] as never,
@@ -133,7 +134,7 @@ describe("cluster bootstrap", () => {
   });
 
   test("a member with a wiped volume becomes a learner of the leader that receives its hello", () => {
-    const [state] = step(sampleLeaderState(), hello("x-1.new"), RAFT_STEP_INPUT);
+    const [state] = applyEvent(sampleLeaderState(), hello("x-1.new"));
     expect(state.nonVoters).toEqual([{ id: "x-1.new", dataless: false }]);
     const [learner, actions] = receiveHeartbeat({
       ...emptyMember("x-1.new"),

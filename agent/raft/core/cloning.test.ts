@@ -9,6 +9,7 @@ import {
   SAMPLE_NOW_MS,
   summariseRaftActions,
 } from "../../../test/samples/raft";
+import { summariseStep } from "../../../test/samples/raftSteps";
 import { step, type RaftEvent, type RaftState } from "./index";
 
 const at = (now: number) => ({ ...RAFT_STEP_INPUT, now });
@@ -73,8 +74,8 @@ describe("an aborted clone", () => {
   test("is retried immediately when there is a new leader", () => {
     const { state, now } = abortClones(new Array<string>(6).fill("no")).at(-1) as Round;
     const waits = now - 20_000;
-    expect(summariseRaftActions(receiveHeartbeat(state, waits)[1])).not.toContain("verb follow");
-    expect(summariseRaftActions(receiveHeartbeat(state, waits, 8)[1])).toContain("verb follow");
+    expect(summariseStep(receiveHeartbeat(state, waits))).not.toContain("verb follow");
+    expect(summariseStep(receiveHeartbeat(state, waits, 8))).toContain("verb follow");
   });
 
   test("does not delay the member after a manual rebuild succeeds", () => {

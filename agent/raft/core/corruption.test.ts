@@ -4,7 +4,6 @@ import {
   MEMBER_A,
   MEMBER_B,
   MEMBER_C,
-  RAFT_STEP_INPUT,
   SAMPLE_NOW_MS,
   THREE_VOTER_CONFIG,
   sampleFollowerRole,
@@ -13,8 +12,8 @@ import {
   samplePeerState,
   sampleRaftState,
 } from "../../../test/samples/raft";
+import { applyEvent } from "../../../test/samples/raftSteps";
 import { selectRaftSwitchoverTarget } from "../loop/switchoverTarget";
-import { step } from "./index";
 
 test.each([
   ["a voter uses an intact leader", { donor: MEMBER_B }, true, undefined],
@@ -32,7 +31,7 @@ test.each([
   });
   const config = { ...THREE_VOTER_CONFIG, ...(!isVoter && { voters: [MEMBER_B, MEMBER_C] }) };
   const state = sampleRaftState({ durable: { config }, state: { role } });
-  const [, actions] = step(state, { type: "rebuild" }, RAFT_STEP_INPUT);
+  const [, actions] = applyEvent(state, { type: "rebuild" });
   const clones = actions.flatMap((one) =>
     one.do === "mysqld" && one.mysqldAction.name === "clone" ? one.mysqldAction : [],
   );
@@ -42,8 +41,8 @@ test.each([
 test("a corrupt replica reports that it serves no reads, even before mysqld has closed", () => {
   const health = { serving: true, lagMs: 0, address: "" };
   const state = sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B), health } });
-  const [corrupt] = step(state, { type: "corruption", isCorrupt: true }, RAFT_STEP_INPUT);
-  const [observed] = step(corrupt, { type: "observed", received: state.received, health }, RAFT_STEP_INPUT);
+  const [corrupt] = applyEvent(state, { type: "corruption", isCorrupt: true });
+  const [observed] = applyEvent(corrupt, { type: "observed", received: state.received, health });
   expect([corrupt.health.serving, observed.health.serving]).toEqual([false, false]);
 });
 
@@ -52,7 +51,7 @@ test("a corrupt sole voter stands without delay", () => {
     durable: { config: { ...THREE_VOTER_CONFIG, voters: [MEMBER_A], k: 0 } },
     state: { isCorrupt: true, deadlines: { election: SAMPLE_NOW_MS } },
   });
-  expect(step(state, { type: "timer" }, RAFT_STEP_INPUT)[0].role.role).toBe("preCandidate");
+  expect(applyEvent(state, { type: "timer" })[0].role.role).toBe("preCandidate");
 });
 
 test("there is no switchover target if all replicas are corrupt", () => {

@@ -7,13 +7,13 @@ import {
   MEMBER_A,
   MEMBER_B,
   THREE_VOTER_CONFIG,
-  sampleHeartbeat,
   RAFT_STEP_INPUT,
   sampleRaftState,
   SAMPLE_NOW_MS,
   sampleVoteRequest,
   summariseRaftActions,
 } from "../../../test/samples/raft";
+import { applyEvent, receiveHeartbeat } from "../../../test/samples/raftSteps";
 import { step, type RaftEvent } from "./index";
 
 const lost = (actionName: "startMysqld" | "rewind"): RaftEvent => ({
@@ -31,15 +31,11 @@ test.each([
   "when $verb finds the data missing, the member abstains and is cloned once a leader makes contact",
   ({ verb, mysqld }) => {
     const pendingVote = { request: sampleVoteRequest(), stage: "waiting" } as const;
-    const [after, actions] = step(
-      sampleRaftState({ state: { mysqld, pendingVote } }),
-      lost(verb),
-      RAFT_STEP_INPUT,
-    );
+    const [after, actions] = applyEvent(sampleRaftState({ state: { mysqld, pendingVote } }), lost(verb));
     expect(summariseRaftActions(actions)).toEqual(["tell VerbFailed", "persist"]);
     expect(after).toMatchObject({ mysqld: "down", durable: { abstain: true, cloning: true } });
     expect(after.pendingVote).toBeUndefined();
-    const [, next] = step(after, { type: "message", message: sampleHeartbeat() }, RAFT_STEP_INPUT);
+    const [, next] = receiveHeartbeat(after);
     expect(summariseRaftActions(next)).toEqual(["verb clone", `send heartbeatReply ${MEMBER_B}`]);
   },
 );
@@ -52,7 +48,7 @@ test.each([
   },
 ])("$name has no donor, so it retries until its data is put back", ({ only }) => {
   const starting = sampleRaftState({ durable: { config: only }, state: { mysqld: "starting" } });
-  const [waiting, actions] = step(starting, lost("startMysqld"), RAFT_STEP_INPUT);
+  const [waiting, actions] = applyEvent(starting, lost("startMysqld"));
   expect(summariseRaftActions(actions)).toEqual(["tell VerbFailed"]);
   expect(waiting).toMatchObject({
     mysqld: "down",
@@ -65,11 +61,11 @@ test.each([
     { ...RAFT_STEP_INPUT, now: SAMPLE_NOW_MS + 10_000 },
   );
   expect(summariseRaftActions(retry)).toContain("verb startMysqld");
-  const [back] = step(again, { type: "mysqldReady", received: "", serverUuid: "u" }, RAFT_STEP_INPUT);
+  const [back] = applyEvent(again, { type: "mysqldReady", received: "", serverUuid: "u" });
   expect(back).toMatchObject({ mysqld: "running", dataLost: false });
 });
 
 test("a data loss report from a superseded action is ignored", () => {
   const cloning = sampleRaftState({ state: { mysqld: "cloning" } });
-  expect(step(cloning, lost("startMysqld"), RAFT_STEP_INPUT)[0]).toMatchObject({ mysqld: "cloning" });
+  expect(applyEvent(cloning, lost("startMysqld"))[0]).toMatchObject({ mysqld: "cloning" });
 });

@@ -4,7 +4,6 @@ import {
   MEMBER_B,
   MEMBER_C,
   RAFT_CLUSTER_ID,
-  RAFT_STEP_INPUT,
   SAMPLE_NOW_MS,
   THREE_VOTER_CONFIG,
   listSentMessages,
@@ -15,7 +14,7 @@ import {
   sampleRaftState,
   summariseRaftActions,
 } from "../../../test/samples/raft";
-import { step } from "./index";
+import { applyEvent, deliverMessage } from "../../../test/samples/raftSteps";
 
 const gtids = (last) => `${RAFT_CLUSTER_ID}:1-${last}`;
 const lagging = (lagMs) => ({ serving: true, lagMs, address: "" });
@@ -26,9 +25,7 @@ function replyToDrainingLeader({ role = {}, state = {}, durable = {}, reply = {}
     { durable, state: { writable: false, executed: gtids(4), health: lagging(5_000), ...state } },
   );
   const event = sampleHeartbeatReply(MEMBER_B, { received: gtids(6), canOpen: true, ...reply });
-  return listSentMessages(step(leader, event, RAFT_STEP_INPUT)[1]).filter(
-    ({ type }) => type === "timeoutNow",
-  );
+  return listSentMessages(applyEvent(leader, event)[1]).filter(({ type }) => type === "timeoutNow");
 }
 
 test.each([
@@ -68,7 +65,7 @@ test.each([
 ])("a follower that %s reports whether it could open", (_, { state = {}, durable = {} }, canOpen) => {
   const follower = sampleRaftState({ durable, state: { received: gtids(6), executed: gtids(6), ...state } });
   const message = sampleHeartbeat({ receivable: false, open: false });
-  const [reply] = listSentMessages(step(follower, { type: "message", message }, RAFT_STEP_INPUT)[1]);
+  const [reply] = listSentMessages(deliverMessage(follower, message)[1]);
   expect(reply.canOpen).toBe(canOpen);
 });
 
@@ -77,6 +74,6 @@ test("after a crash, a current replica is preferred to a laggard that last repor
     [MEMBER_B]: samplePeerState(MEMBER_B, { received: gtids(8), health: lagging(9_000) }),
     [MEMBER_C]: samplePeerState(MEMBER_C),
   };
-  const [, actions] = step(sampleLeaderState({ peers }), { type: "mysqldExited" }, RAFT_STEP_INPUT);
+  const [, actions] = applyEvent(sampleLeaderState({ peers }), { type: "mysqldExited" });
   expect(summariseRaftActions(actions)).toContain(`send timeoutNow ${MEMBER_C}`);
 });

@@ -19,22 +19,21 @@ import {
   SAMPLE_RAFT_TUNING,
   summariseRaftActions,
 } from "../../../test/samples/raft";
-import { getNextTimerDeadline, step } from "./index";
-import type { LeaderRole, RaftState } from "./index";
+import { applyEvent, deliverMessage, receiveHeartbeat, summariseStep } from "../../../test/samples/raftSteps";
+import { getNextTimerDeadline, step, type LeaderRole, type RaftState } from "./index";
 
 const role = (state: RaftState): LeaderRole => state.role as LeaderRole;
 
 describe("winning an election", () => {
   test("the winner drains, persists its tail flag and immediately sends heartbeats", () => {
     const state = sampleRaftState({ durable: { vote: MEMBER_A }, state: { role: sampleCandidateRole() } });
-    const [after, actions] = step(
-      state,
-      {
-        type: "message",
-        message: { type: "voteReply", clusterId: RAFT_CLUSTER_ID, from: MEMBER_B, term: 7, granted: true },
-      },
-      RAFT_STEP_INPUT,
-    );
+    const [after, actions] = deliverMessage(state, {
+      type: "voteReply",
+      clusterId: RAFT_CLUSTER_ID,
+      from: MEMBER_B,
+      term: 7,
+      granted: true,
+    });
     expect(summariseRaftActions(actions)).toEqual([
       "verb drain",
       "persist",
@@ -50,9 +49,7 @@ describe("winning an election", () => {
       term: 7,
       granted: true,
     } as const;
-    expect(
-      summariseRaftActions(step(late, { type: "message", message: vote }, RAFT_STEP_INPUT)[1]),
-    ).not.toContain("publish");
+    expect(summariseStep(deliverMessage(late, vote))).not.toContain("publish");
     expect(after.durable).toMatchObject({ ledTerm: 7, tail: true, config: { term: 7 } });
     expect(listSentMessages(actions)[0]).toMatchObject({ receivable: false, open: false });
     expect(getNextTimerDeadline(after)).toBe(SAMPLE_NOW_MS + SAMPLE_RAFT_TUNING.heartbeatMs);
@@ -67,26 +64,18 @@ describe("promotion", () => {
     );
 
   test("semi-sync is armed only after the drain, and from then on mysqld counts as writable", () => {
-    const [after, actions] = step(at("draining"), { type: "drained", term: 7 }, RAFT_STEP_INPUT);
+    const [after, actions] = applyEvent(at("draining"), { type: "drained", term: 7 });
     expect(summariseRaftActions(actions)).toEqual(["verb arm", "publish"]);
     expect(after.writable).toBe(true);
   });
 
   test("the barrier waits for k followers after semi-sync is enabled", () => {
-    const [gathering, actions] = step(
-      at("arming", { peers: {} }),
-      { type: "armed", term: 7 },
-      RAFT_STEP_INPUT,
-    );
+    const [gathering, actions] = applyEvent(at("arming", { peers: {} }), { type: "armed", term: 7 });
     expect(listSentMessages(actions)[0]).toMatchObject({ receivable: true, open: false });
     expect(
-      summariseRaftActions(
-        step(gathering, sampleHeartbeatReply(MEMBER_B, { receiving: 6 }), RAFT_STEP_INPUT)[1],
-      ),
+      summariseStep(applyEvent(gathering, sampleHeartbeatReply(MEMBER_B, { receiving: 6 }))),
     ).not.toContain("verb barrier");
-    expect(
-      summariseRaftActions(step(gathering, sampleHeartbeatReply(MEMBER_B), RAFT_STEP_INPUT)[1]),
-    ).toContain("verb barrier");
+    expect(summariseStep(applyEvent(gathering, sampleHeartbeatReply(MEMBER_B)))).toContain("verb barrier");
   });
 
   test.each([
@@ -99,33 +88,29 @@ describe("promotion", () => {
     },
     { name: "has no data", reply: { received: "" }, writes: false },
   ])("writes the barrier before connecting a follower that $name: $writes", ({ reply, writes }) => {
-    const [, actions] = step(
+    const [, actions] = applyEvent(
       at("gathering", { peers: {} }),
       sampleHeartbeatReply(MEMBER_B, { receiving: 6, ...reply }),
-      RAFT_STEP_INPUT,
     );
     expect(summariseRaftActions(actions).includes("verb barrier")).toBe(writes);
   });
 
   test("I5, I7: mysqld opens only with the barrier acknowledged, the watchdog armed and the lease held", () => {
-    const [, actions] = step(at("barrier"), { type: "barrierAcked", term: 7 }, RAFT_STEP_INPUT);
+    const [, actions] = applyEvent(at("barrier"), { type: "barrierAcked", term: 7 });
     expect(summariseRaftActions(actions)).toEqual(["watchdog on", "lease", "verb open"]);
   });
 
   test("a leader without a lease waits for a majority to respond before it opens", () => {
-    const [waiting, actions] = step(
-      at("barrier", { leaseUntil: SAMPLE_NOW_MS - 1 }),
-      { type: "barrierAcked", term: 7 },
-      RAFT_STEP_INPUT,
-    );
+    const [waiting, actions] = applyEvent(at("barrier", { leaseUntil: SAMPLE_NOW_MS - 1 }), {
+      type: "barrierAcked",
+      term: 7,
+    });
     expect(summariseRaftActions(actions)).not.toContain("verb open");
-    expect(summariseRaftActions(step(waiting, sampleHeartbeatReply(MEMBER_B), RAFT_STEP_INPUT)[1])).toContain(
-      "verb open",
-    );
+    expect(summariseStep(applyEvent(waiting, sampleHeartbeatReply(MEMBER_B)))).toContain("verb open");
   });
 
   test("an opened leader publishes itself, emits an event and notifies its followers", () => {
-    const [after, actions] = step(at("opening"), { type: "opened", term: 7 }, RAFT_STEP_INPUT);
+    const [after, actions] = applyEvent(at("opening"), { type: "opened", term: 7 });
     expect(summariseRaftActions(actions)).toEqual([
       "publish",
       "tell FailedOver",
@@ -139,16 +124,17 @@ describe("promotion", () => {
     "the result of an action from an older term (%s) is ignored",
     (type) => {
       const state = at("draining");
-      expect(step(state, { type, term: 6 }, RAFT_STEP_INPUT)).toEqual([state, []]);
+      expect(applyEvent(state, { type, term: 6 })).toEqual([state, []]);
     },
   );
 
   test("a failed step fences mysqld and transfers leadership", () => {
-    const [after, actions] = step(
-      at("barrier"),
-      { type: "failed", term: 7, actionName: "barrier", reason: "x" },
-      RAFT_STEP_INPUT,
-    );
+    const [after, actions] = applyEvent(at("barrier"), {
+      type: "failed",
+      term: 7,
+      actionName: "barrier",
+      reason: "x",
+    });
     expect(after.role.role).toBe("follower");
     expect(summariseRaftActions(actions)).toContain("verb fence");
     expect(summariseRaftActions(actions).at(-1)).toMatch(/timeoutNow/);
@@ -157,20 +143,19 @@ describe("promotion", () => {
 
 describe("I7: the lease", () => {
   test("is measured from when the leader sent the heartbeat that a majority replied to", () => {
-    const [after] = step(
+    const [after] = applyEvent(
       sampleLeaderState({ leaseUntil: 0, peers: {} }),
       sampleHeartbeatReply(MEMBER_B),
-      RAFT_STEP_INPUT,
     );
     expect(role(after).leaseUntil).toBe(SAMPLE_NOW_MS - 10 + SAMPLE_RAFT_TUNING.leaseMs);
   });
 
   test("is not extended by a reply to an older round or from an unknown member", () => {
     const before = sampleLeaderState();
-    expect(
-      role(step(before, sampleHeartbeatReply(MEMBER_B, { round: 3 }), RAFT_STEP_INPUT)[0]).leaseUntil,
-    ).toBe(role(before).leaseUntil);
-    expect(role(step(before, sampleHeartbeatReply("x-9.z"), RAFT_STEP_INPUT)[0]).leaseUntil).toBe(
+    expect(role(applyEvent(before, sampleHeartbeatReply(MEMBER_B, { round: 3 }))[0]).leaseUntil).toBe(
+      role(before).leaseUntil,
+    );
+    expect(role(applyEvent(before, sampleHeartbeatReply("x-9.z"))[0]).leaseUntil).toBe(
       role(before).leaseUntil,
     );
   });
@@ -205,7 +190,7 @@ describe("I7: the lease", () => {
       { phase: "leasing", leaseUntil: SAMPLE_NOW_MS - 1 },
       { state: { deadlines: { lease: SAMPLE_NOW_MS + 2_000 } } },
     );
-    const [opening] = step(leasing, sampleHeartbeatReply(MEMBER_B), RAFT_STEP_INPUT);
+    const [opening] = applyEvent(leasing, sampleHeartbeatReply(MEMBER_B));
     expect(role(opening).phase).toBe("opening");
     expect(opening.deadlines.lease).toBe(role(opening).leaseUntil);
   });
@@ -215,23 +200,19 @@ describe("I7: the lease", () => {
       { leaseUntil: SAMPLE_NOW_MS - 1 },
       { state: { deadlines: { lease: SAMPLE_NOW_MS - 1, heartbeat: SAMPLE_NOW_MS - 1 } } },
     );
-    const [after, actions] = step(state, { type: "timer" }, RAFT_STEP_INPUT);
+    const [after, actions] = applyEvent(state, { type: "timer" });
     expect(summariseRaftActions(actions)).toEqual(["closeGate", "verb fence", "tell Fenced"]);
     expect(after).toMatchObject({ role: { role: "follower" }, fencing: true });
-    const [, fenced] = step(after, { type: "fenced", term: 7, killed: false }, RAFT_STEP_INPUT);
+    const [, fenced] = applyEvent(after, { type: "fenced", term: 7, killed: false });
     expect(summariseRaftActions(fenced)).toContain(`send timeoutNow ${MEMBER_B}`);
-    expect(step(after, sampleHeartbeatReply(MEMBER_B), RAFT_STEP_INPUT)[0].role.role).toBe("follower");
+    expect(applyEvent(after, sampleHeartbeatReply(MEMBER_B))[0].role.role).toBe("follower");
     expect(after.deadlines.heartbeat).toBeUndefined();
   });
 });
 
 describe("losing leadership", () => {
   test("I3: a reply with a higher term makes the leader fence mysqld and persist that term", () => {
-    const [after, actions] = step(
-      sampleLeaderState(),
-      sampleHeartbeatReply(MEMBER_B, { term: 9 }),
-      RAFT_STEP_INPUT,
-    );
+    const [after, actions] = applyEvent(sampleLeaderState(), sampleHeartbeatReply(MEMBER_B, { term: 9 }));
     expect(after.durable.term).toBe(9);
     expect(summariseRaftActions(actions)).toEqual(["closeGate", "verb fence", "tell Fenced", "persist"]);
   });
@@ -241,7 +222,7 @@ describe("losing leadership", () => {
       [MEMBER_B]: samplePeerState(MEMBER_B),
       [MEMBER_C]: samplePeerState(MEMBER_C, { received: `${RAFT_CLUSTER_ID}:1-7,${SERVER_UUID_A}:1-5` }),
     };
-    const [after, actions] = step(sampleLeaderState({ peers }), { type: "mysqldExited" }, RAFT_STEP_INPUT);
+    const [after, actions] = applyEvent(sampleLeaderState({ peers }), { type: "mysqldExited" });
     expect(summariseRaftActions(actions)).toEqual([
       "watchdog off",
       "closeGate",
@@ -257,15 +238,15 @@ describe("losing leadership", () => {
       [MEMBER_B]: samplePeerState(MEMBER_B, { abstain: true }),
       [MEMBER_C]: samplePeerState(MEMBER_C, { lastReplyAt: SAMPLE_NOW_MS - 5_000 }),
     };
-    expect(
-      summariseRaftActions(step(sampleLeaderState({ peers }), { type: "mysqldExited" }, RAFT_STEP_INPUT)[1]),
-    ).not.toContain(`send timeoutNow ${MEMBER_C}`);
+    expect(summariseStep(applyEvent(sampleLeaderState({ peers }), { type: "mysqldExited" }))).not.toContain(
+      `send timeoutNow ${MEMBER_C}`,
+    );
   });
 
   test("the leader names itself as donor only if no follower is healthy", () => {
     const timer = (state: RaftState) =>
       listSentMessages(
-        step({ ...state, deadlines: { heartbeat: SAMPLE_NOW_MS } }, { type: "timer" }, RAFT_STEP_INPUT)[1],
+        applyEvent({ ...state, deadlines: { heartbeat: SAMPLE_NOW_MS } }, { type: "timer" })[1],
       )[0];
     expect(timer(sampleLeaderState())).toMatchObject({ type: "heartbeat", donor: MEMBER_B });
     expect(timer(sampleLeaderState({ peers: {} }))).toMatchObject({ donor: MEMBER_A });
@@ -276,10 +257,9 @@ describe("losing leadership", () => {
 describe("heartbeats report whether too few voters remain to replace the leader", () => {
   const nextHeartbeat = (peers: LeaderRole["peers"]): unknown =>
     listSentMessages(
-      step(
+      applyEvent(
         { ...sampleLeaderState({ peers }), deadlines: { heartbeat: SAMPLE_NOW_MS } },
         { type: "timer" },
-        RAFT_STEP_INPUT,
       )[1],
     )[0];
   test.each([
@@ -315,13 +295,12 @@ describe("heartbeats report whether too few voters remain to replace the leader"
   test("a new leader counts voters that have not replied yet, but not those that cannot vote", () => {
     const fresh = (peers: LeaderRole["peers"]): unknown =>
       listSentMessages(
-        step(
+        applyEvent(
           {
             ...sampleLeaderState({ peers, electedAt: SAMPLE_NOW_MS - 10 }),
             deadlines: { heartbeat: SAMPLE_NOW_MS },
           },
           { type: "timer" },
-          RAFT_STEP_INPUT,
         )[1],
       )[0];
     expect(fresh({})).toMatchObject({ needed: false });
@@ -333,13 +312,7 @@ describe("heartbeats report whether too few voters remain to replace the leader"
 
 describe("a follower reports whether it can vote", () => {
   const answer = (change: Parameters<typeof sampleRaftState>[0]): unknown =>
-    listSentMessages(
-      step(
-        sampleRaftState(change),
-        { type: "message", message: sampleHeartbeat({ from: MEMBER_B }) },
-        RAFT_STEP_INPUT,
-      )[1],
-    ).at(-1);
+    listSentMessages(receiveHeartbeat(sampleRaftState(change), { from: MEMBER_B })[1]).at(-1);
   test.each([
     { description: "while following", change: {}, canVote: true },
     {

@@ -13,6 +13,7 @@ import {
   sampleVoteRequest,
   summariseRaftActions,
 } from "../../../test/samples/raft";
+import { summariseStep } from "../../../test/samples/raftSteps";
 import { step, stepWhileSaving } from "./index";
 
 const at = (ms) => ({ now: SAMPLE_NOW_MS + ms, random: 0.5 });
@@ -31,7 +32,7 @@ describe("a follower whose leader falls silent", () => {
   test("probes the voters once, in time for the earliest election, and keeps asking the leader", () => {
     const [probing, actions] = step(receiveHeartbeat(), TIMER, at(300));
     expect(actions[0]).toMatchObject({ do: "probeVoters", voters: [MEMBER_B, MEMBER_C], timeoutMs: 270 });
-    expect(summariseRaftActions(step(probing, TIMER, at(600))[1])).toEqual([`send leaderQuery ${MEMBER_B}`]);
+    expect(summariseStep(step(probing, TIMER, at(600)))).toEqual([`send leaderQuery ${MEMBER_B}`]);
   });
 
   test.each([
@@ -99,7 +100,7 @@ describe("a leader whose lease expires", () => {
   const suspend = () => step(createLeader(), TIMER, at(400));
 
   test("suspends mysqld and remains the leader", () => {
-    expect(summariseRaftActions(suspend()[1])).toEqual(["suspend"]);
+    expect(summariseStep(suspend())).toEqual(["suspend"]);
     expect(suspend()[0].role.role).toBe("leader");
   });
 

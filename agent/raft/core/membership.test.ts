@@ -19,18 +19,20 @@ import {
   SAMPLE_RAFT_TUNING,
   summariseRaftActions,
 } from "../../../test/samples/raft";
-import { step, describeMembershipWait } from "./index";
-import { buildMarkerGtid } from "./logComparison";
-import type {
-  RaftAction,
-  RaftEvent,
-  HeartbeatReply,
-  LeaderRole,
-  RemovedVoter,
-  PeerProgress,
-  RaftState,
-  IntendedMember,
+import { applyEvent, deliverMessage, receiveHeartbeat, summariseStep } from "../../../test/samples/raftSteps";
+import {
+  step,
+  describeMembershipWait,
+  type RaftAction,
+  type RaftEvent,
+  type HeartbeatReply,
+  type LeaderRole,
+  type RemovedVoter,
+  type PeerProgress,
+  type RaftState,
+  type IntendedMember,
 } from "./index";
+import { buildMarkerGtid } from "./logComparison";
 
 const d = "x-3.d";
 const w = "w-0.w";
@@ -43,7 +45,7 @@ const M2 = buildMarkerGtid(RAFT_CLUSTER_ID, 7, 2);
 function applyEvents(state: RaftState, ...events: RaftEvent[]): readonly [RaftState, readonly RaftAction[]] {
   return events.reduce<readonly [RaftState, readonly RaftAction[]]>(
     ([current, all], event) => {
-      const [next, actions] = step(current, event, RAFT_STEP_INPUT);
+      const [next, actions] = applyEvent(current, event);
       return [next, [...all, ...actions]];
     },
     [state, []],
@@ -199,22 +201,18 @@ describe("adding a voter", () => {
       durable: { config: { ...THREE_VOTER_CONFIG, voters: [MEMBER_B, MEMBER_C] } },
       state: { role: sampleFollowerRole(MEMBER_B, { acknowledge: false }) },
     });
-    const joined = step(
-      observer,
-      { type: "message", message: sampleHeartbeat({ config: { ...THREE_VOTER_CONFIG, version: 2 } }) },
-      RAFT_STEP_INPUT,
-    );
+    const joined = receiveHeartbeat(observer, { config: { ...THREE_VOTER_CONFIG, version: 2 } });
     expect(getMysqldActions(joined[1])).toMatchObject([{ name: "follow", acknowledge: true }]);
     const voter = sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B) } });
     const message = sampleHeartbeat({
       config: { ...THREE_VOTER_CONFIG, version: 2, voters: [MEMBER_B, MEMBER_C] },
     });
-    const [left, actions] = step(voter, { type: "message", message }, RAFT_STEP_INPUT);
+    const [left, actions] = deliverMessage(voter, message);
     expect(getMysqldActions(actions)).toMatchObject([
       { name: "stopReceiver" },
       { name: "follow", acknowledge: false },
     ]);
-    const [, silent] = step(left, { type: "receiverStopped", term: 7, received: "" }, RAFT_STEP_INPUT);
+    const [, silent] = applyEvent(left, { type: "receiverStopped", term: 7, received: "" });
     expect(listSentMessages(silent)).toMatchObject([
       { type: "heartbeatReply", acknowledging: false, configVersion: 2 },
     ]);
@@ -230,7 +228,7 @@ test("a former leader stores the addresses of removed voters, so that excluding 
     config: { ...THREE_VOTER_CONFIG, version: 2, voters: [MEMBER_B, MEMBER_C, MEMBER_A] },
     addresses: { [d]: "10.0.0.4" },
   };
-  const [left] = step(led, { type: "message", message: sampleHeartbeat(news) }, RAFT_STEP_INPUT);
+  const [left] = receiveHeartbeat(led, news);
   expect(left.durable.left).toEqual([{ member: d, address: "10.0.0.4" }]);
 });
 
@@ -382,7 +380,7 @@ describe("losing a data voter in a cluster with a witness", () => {
         { type: "acksSet", term: 7, requiredAcks: 0 },
         { type: "excluded", term: 7, member: MEMBER_B },
       ];
-      expect(summariseRaftActions(applyEvents(off, ...all)[1])).toContain("verb barrier");
+      expect(summariseStep(applyEvents(off, ...all))).toContain("verb barrier");
     },
   );
 

@@ -1,7 +1,8 @@
 /** I9: a member with unexplained transactions cannot be elected. */
 import { expect, test } from "vitest";
-import { RAFT_STEP_INPUT, sampleRaftState, SAMPLE_NOW_MS } from "../../../test/samples/raft";
-import { step, type RaftState } from "./index";
+import { sampleRaftState, SAMPLE_NOW_MS } from "../../../test/samples/raft";
+import { applyEvent } from "../../../test/samples/raftSteps";
+import type { RaftState } from "./index";
 
 const UNKNOWN_GTID = "dddddddd-0000-4000-8000-000000000004:1";
 
@@ -17,11 +18,7 @@ test.each(["preCandidate", "candidate"] as const)(
       startedAt: SAMPLE_NOW_MS,
     } as const;
     const state: RaftState = sampleRaftState({ state: { role: standing } });
-    const [after, actions] = step(
-      state,
-      { type: "diverged", term: 7, errant: UNKNOWN_GTID },
-      RAFT_STEP_INPUT,
-    );
+    const [after, actions] = applyEvent(state, { type: "diverged", term: 7, errant: UNKNOWN_GTID });
     expect(after).toMatchObject({ role: { role: "follower" }, durable: { quarantined: UNKNOWN_GTID } });
     expect(actions).toContainEqual({ do: "announce", event: { type: "Diverged", gtids: UNKNOWN_GTID } });
   },

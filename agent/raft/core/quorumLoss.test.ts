@@ -17,8 +17,15 @@ import {
   SAMPLE_RAFT_TUNING,
   summariseRaftActions,
 } from "../../../test/samples/raft";
-import { createInitialRaftState, findQuorumRecoveryBlocker, step } from "./index";
-import type { RaftEvent, RaftMessage, RaftState } from "./index";
+import { applyEvent, deliverMessage, receiveHeartbeat } from "../../../test/samples/raftSteps";
+import {
+  createInitialRaftState,
+  findQuorumRecoveryBlocker,
+  step,
+  type RaftEvent,
+  type RaftMessage,
+  type RaftState,
+} from "./index";
 
 const NEW = "22222222-2222-2222-2222-222222222222";
 const recover: RaftEvent = { type: "recover", clusterId: NEW };
@@ -33,7 +40,7 @@ const intent = (clusterId: string, formerClusterIds: readonly string[]): RaftEve
 
 describe("quorum loss recovery", () => {
   test("the survivor gets a new cluster ID and term, stops receiving from its old leader and elects itself", () => {
-    const [after, actions] = step(sampleRaftState(), recover, RAFT_STEP_INPUT);
+    const [after, actions] = applyEvent(sampleRaftState(), recover);
     expect(after.durable).toMatchObject({
       clusterId: NEW,
       former: [RAFT_CLUSTER_ID],
@@ -60,9 +67,9 @@ describe("quorum loss recovery", () => {
   });
 
   test("a survivor that was once leader records the lost voters, whose receivers may still acknowledge", () => {
-    const [once] = step(sampleRaftState({ durable: { ledTerm: 5 } }), recover, RAFT_STEP_INPUT);
+    const [once] = applyEvent(sampleRaftState({ durable: { ledTerm: 5 } }), recover);
     expect(once.durable.left.map((one) => one.member)).toEqual([MEMBER_B, MEMBER_C]);
-    const [never] = step(sampleRaftState(), recover, RAFT_STEP_INPUT);
+    const [never] = applyEvent(sampleRaftState(), recover);
     expect(never.durable.left).toEqual([]);
   });
 
@@ -101,22 +108,21 @@ describe("quorum loss recovery", () => {
   ];
   test.each(refused)("is rejected when $name", ({ state, expectedMessage }) => {
     expect(findQuorumRecoveryBlocker(state, SAMPLE_NOW_MS)?.reason).toMatch(expectedMessage);
-    expect(step(state, recover, RAFT_STEP_INPUT)).toEqual([state, []]);
+    expect(applyEvent(state, recover)).toEqual([state, []]);
   });
 
   test("never reuses a former cluster ID, and ignores an intent from before the recovery", () => {
-    expect(step(sampleRaftState({ durable: { former: [NEW] } }), recover, RAFT_STEP_INPUT)[1]).toEqual([]);
-    const [alone] = step(sampleRaftState(), recover, RAFT_STEP_INPUT);
-    expect(step(alone, intent(RAFT_CLUSTER_ID, []), RAFT_STEP_INPUT)[0].durable).toEqual(alone.durable);
+    expect(applyEvent(sampleRaftState({ durable: { former: [NEW] } }), recover)[1]).toEqual([]);
+    const [alone] = applyEvent(sampleRaftState(), recover);
+    expect(applyEvent(alone, intent(RAFT_CLUSTER_ID, []))[0].durable).toEqual(alone.durable);
   });
 });
 
 describe("a lost member that returns after quorum loss recovery", () => {
   test("keeps its term, gives up its data and stays closed until it is cloned", () => {
-    const [after, actions] = step(
+    const [after, actions] = applyEvent(
       sampleRaftState({ durable: { term: 40 } }),
       intent(NEW, [RAFT_CLUSTER_ID]),
-      RAFT_STEP_INPUT,
     );
     expect(after.durable).toMatchObject({
       clusterId: NEW,
@@ -132,10 +138,9 @@ describe("a lost member that returns after quorum loss recovery", () => {
 
   test("is fenced first if it was the old leader, and records its former followers", () => {
     const led = sampleLeaderState();
-    const [after, actions] = step(
+    const [after, actions] = applyEvent(
       { ...led, durable: { ...led.durable, ledTerm: 7 } },
       intent(NEW, [RAFT_CLUSTER_ID]),
-      RAFT_STEP_INPUT,
     );
     expect(after.durable.left.map((one) => one.member)).toEqual([MEMBER_B, MEMBER_C]);
     expect(after.role.role).toBe("follower");
@@ -144,8 +149,8 @@ describe("a lost member that returns after quorum loss recovery", () => {
   });
 
   test("is cloned when the new leader makes contact, and compares its GTIDs with that leader's", () => {
-    const [left] = step(sampleRaftState(), intent(NEW, [RAFT_CLUSTER_ID]), RAFT_STEP_INPUT);
-    const [closed] = step(left, { type: "fenced", term: 7, killed: false }, RAFT_STEP_INPUT);
+    const [left] = applyEvent(sampleRaftState(), intent(NEW, [RAFT_CLUSTER_ID]));
+    const [closed] = applyEvent(left, { type: "fenced", term: 7, killed: false });
     const message = sampleHeartbeat({
       clusterId: NEW,
       term: 9,
@@ -153,7 +158,7 @@ describe("a lost member that returns after quorum loss recovery", () => {
       serverUuid: SERVER_UUID_A,
       config: { ...THREE_VOTER_CONFIG, term: 9, voters: [MEMBER_B] },
     });
-    const [, actions] = step(closed, { type: "message", message }, RAFT_STEP_INPUT);
+    const [, actions] = deliverMessage(closed, message);
     const mysqldAction = expect.objectContaining({
       name: "clone",
       clusterId: NEW,
@@ -189,8 +194,8 @@ describe("a lost member that returns after quorum loss recovery", () => {
       health: { serving: false, lagMs: 0, address: "" },
     } as RaftMessage;
     const known = sampleLeaderState({}, { state: { nonVoters, intent: wanted } });
-    expect(step(known, { type: "message", message }, RAFT_STEP_INPUT)[0].durable.term).toBe(40);
-    expect(step(sampleLeaderState(), { type: "message", message }, RAFT_STEP_INPUT)[0].durable.term).toBe(7);
+    expect(deliverMessage(known, message)[0].durable.term).toBe(40);
+    expect(deliverMessage(sampleLeaderState(), message)[0].durable.term).toBe(7);
   });
 });
 
@@ -202,17 +207,14 @@ test("a witness starts no mysqld actions and never becomes a candidate", () => {
       true,
     ),
   };
-  const [started, first] = step(
-    witness,
-    { type: "started", mysqld: "down", writable: false, unsafeData: false },
-    RAFT_STEP_INPUT,
-  );
+  const [started, first] = applyEvent(witness, {
+    type: "started",
+    mysqld: "down",
+    writable: false,
+    unsafeData: false,
+  });
   const [, second] = step(started, { type: "timer" }, { ...RAFT_STEP_INPUT, now: SAMPLE_NOW_MS + 9_000 });
-  const [, third] = step(
-    started,
-    { type: "message", message: sampleHeartbeat({ term: 9 }) },
-    RAFT_STEP_INPUT,
-  );
+  const [, third] = receiveHeartbeat(started, { term: 9 });
   expect(
     summariseRaftActions([...first, ...second, ...third]).filter((word) => word.startsWith("mysqld")),
   ).toEqual([]);

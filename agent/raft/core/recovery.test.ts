@@ -17,13 +17,11 @@ import {
   listSentMessages,
   summariseRaftActions,
 } from "../../../test/samples/raft";
-import { step } from "./index";
+import { applyEvent, deliverMessage, receiveHeartbeat, summariseStep } from "../../../test/samples/raftSteps";
+import { step, type RaftEvent, type RaftState } from "./index";
 import { reconcileFollowerMysqld } from "./recovery";
 import { buildMarkerGtidRange } from "./logComparison";
-import type { RaftEvent, HeartbeatMessage, RaftState } from "./index";
 
-const receiveHeartbeat = (state: RaftState, more: Partial<HeartbeatMessage> = {}) =>
-  step(state, { type: "message", message: sampleHeartbeat(more) }, RAFT_STEP_INPUT);
 const started = (more: Partial<Extract<RaftEvent, { type: "started" }>> = {}): RaftEvent => ({
   type: "started",
   mysqld: "down",
@@ -36,43 +34,39 @@ const exLeader = (more: Partial<RaftState["durable"]> = {}) =>
 
 describe("when an agent starts", () => {
   test("a member without a tail starts mysqld immediately", () => {
-    expect(
-      summariseRaftActions(
-        step(sampleRaftState({ state: { mysqld: "down" } }), started(), RAFT_STEP_INPUT)[1],
-      ),
-    ).toEqual(["verb startMysqld"]);
+    expect(summariseStep(applyEvent(sampleRaftState({ state: { mysqld: "down" } }), started()))).toEqual([
+      "verb startMysqld",
+    ]);
   });
 
   test("a writable mysqld is fenced and a read-only mysqld is adopted", () => {
     expect(
-      summariseRaftActions(
-        step(sampleRaftState(), started({ mysqld: "running", writable: true }), RAFT_STEP_INPUT)[1],
-      ),
+      summariseStep(applyEvent(sampleRaftState(), started({ mysqld: "running", writable: true }))),
     ).toEqual(["verb fence"]);
-    expect(
-      summariseRaftActions(step(sampleRaftState(), started({ mysqld: "running" }), RAFT_STEP_INPUT)[1]),
-    ).toEqual(["verb startMysqld"]);
+    expect(summariseStep(applyEvent(sampleRaftState(), started({ mysqld: "running" })))).toEqual([
+      "verb startMysqld",
+    ]);
   });
 
   test("a member that may have lost data in a power loss abstains and recovers once it has a leader", () => {
-    const [after, actions] = step(
+    const [after, actions] = applyEvent(
       sampleRaftState({ state: { mysqld: "down" } }),
       started({ unsafeData: true }),
-      RAFT_STEP_INPUT,
     );
     expect(after.durable).toMatchObject({ abstain: true, cloning: true });
     expect(summariseRaftActions(actions)).toEqual(["persist"]);
-    expect(summariseRaftActions(receiveHeartbeat(after)[1])).toContain("verb recoverData");
+    expect(summariseStep(receiveHeartbeat(after))).toContain("verb recoverData");
   });
 });
 
 describe("recovery after a power loss", () => {
   const restart = (durable = {}) =>
-    step(
-      sampleRaftState({ durable, state: { mysqld: "down" } }),
-      { type: "started", mysqld: "down", writable: false, unsafeData: true },
-      RAFT_STEP_INPUT,
-    )[0];
+    applyEvent(sampleRaftState({ durable, state: { mysqld: "down" } }), {
+      type: "started",
+      mysqld: "down",
+      writable: false,
+      unsafeData: true,
+    })[0];
   const recovered = { type: "dataRecovered", term: 1, leaderGtids: "" } as const;
 
   test("waits until the leader has applied its relay log", () => {
@@ -86,7 +80,7 @@ describe("recovery after a power loss", () => {
       term: 1,
       reason: "the leader is unreachable",
     } as const;
-    const [failed] = step(receiveHeartbeat(restart())[0], failure, RAFT_STEP_INPUT);
+    const [failed] = applyEvent(receiveHeartbeat(restart())[0], failure);
     expect(listSentMessages(receiveHeartbeat(failed)[1])).toMatchObject([{ canVote: true }]);
     expect(receiveHeartbeat(failed)[0].mysqld).toBe("down");
     expect(receiveHeartbeat(failed, { term: 9 })[0].mysqld).toBe("recovering");
@@ -100,16 +94,16 @@ describe("recovery after a power loss", () => {
   test("ends in a clone if the cluster was replaced in the meantime", () => {
     const [recovering] = receiveHeartbeat(restart());
     const [replaced] = joinReplacementCluster(recovering, "another", RAFT_STEP_INPUT);
-    expect(step(recovering, recovered, RAFT_STEP_INPUT)[0].durable.cloning).toBe(false);
-    expect(step(replaced, recovered, RAFT_STEP_INPUT)[0].durable.cloning).toBe(true);
+    expect(applyEvent(recovering, recovered)[0].durable.cloning).toBe(false);
+    expect(applyEvent(replaced, recovered)[0].durable.cloning).toBe(true);
   });
 });
 
 test("a member whose mysqld died or is fenced reports in its next reply that it serves no reads", () => {
   const health = { serving: true, lagMs: 0, address: "10.0.0.1" };
   const served = sampleRaftState({ state: { health, writable: true } });
-  const [died] = step(served, { type: "mysqldExited" }, RAFT_STEP_INPUT);
-  const [fenced] = step(served, { type: "message", message: sampleHeartbeat({ term: 9 }) }, RAFT_STEP_INPUT);
+  const [died] = applyEvent(served, { type: "mysqldExited" });
+  const [fenced] = receiveHeartbeat(served, { term: 9 });
   for (const state of [died, fenced])
     expect(listSentMessages(receiveHeartbeat(state, { term: 9 })[1])[0]).toMatchObject({
       health: { ...health, serving: false },
@@ -124,42 +118,36 @@ describe("a previous primary", () => {
   });
 
   test("does not rewind because of a higher term or a candidate", () => {
-    const [after, actions] = step(
-      exLeader(),
-      {
-        type: "message",
-        message: {
-          type: "preVote",
-          clusterId: RAFT_CLUSTER_ID,
-          from: MEMBER_B,
-          term: 9,
-          standing: { lastTerm: 7, received: "" },
-          configTerm: 7,
-          configVersion: 1,
-          won: 6,
-          transfer: 0,
-          cause: "leader-silent",
-        },
-      },
-      RAFT_STEP_INPUT,
-    );
+    const [after, actions] = deliverMessage(exLeader(), {
+      type: "preVote",
+      clusterId: RAFT_CLUSTER_ID,
+      from: MEMBER_B,
+      term: 9,
+      standing: { lastTerm: 7, received: "" },
+      configTerm: 7,
+      configVersion: 1,
+      won: 6,
+      transfer: 0,
+      cause: "leader-silent",
+    });
     expect(summariseRaftActions(actions)).not.toContain("verb rewind");
     expect(after.mysqld).toBe("down");
   });
 
   test("reports the discarded GTIDs after a rewind, then follows", () => {
     const [rewinding] = receiveHeartbeat(exLeader());
-    const [ready] = step(
-      rewinding,
-      { type: "mysqldReady", received: `${RAFT_CLUSTER_ID}:1-6`, serverUuid: SERVER_UUID_B },
-      RAFT_STEP_INPUT,
-    );
+    const [ready] = applyEvent(rewinding, {
+      type: "mysqldReady",
+      received: `${RAFT_CLUSTER_ID}:1-6`,
+      serverUuid: SERVER_UUID_B,
+    });
     expect(ready.mysqld).toBe("rewinding");
-    const [after, actions] = step(
-      ready,
-      { type: "rewound", term: 7, result: "ok", errant: `${SERVER_UUID_A}:5` },
-      RAFT_STEP_INPUT,
-    );
+    const [after, actions] = applyEvent(ready, {
+      type: "rewound",
+      term: 7,
+      result: "ok",
+      errant: `${SERVER_UUID_A}:5`,
+    });
     expect(summariseRaftActions(actions)).toEqual(["persist", "tell Rewound", "persist", "verb follow"]);
     expect(after.durable).toMatchObject({
       tail: false,
@@ -171,7 +159,7 @@ describe("a previous primary", () => {
   test("reports where the truncated tail was saved", () => {
     const [rewinding] = receiveHeartbeat(exLeader());
     const fate = { errant: `${SERVER_UUID_A}:5`, savedCopyMessage: "kept in discarded/x.binlog" };
-    const [, actions] = step(rewinding, { type: "rewound", term: 7, result: "ok", ...fate }, RAFT_STEP_INPUT);
+    const [, actions] = applyEvent(rewinding, { type: "rewound", term: 7, result: "ok", ...fate });
     expect(actions).toContainEqual({
       do: "announce",
       event: { type: "Rewound", gtids: `${SERVER_UUID_A}:5`, savedCopyMessage: "kept in discarded/x.binlog" },
@@ -180,17 +168,18 @@ describe("a previous primary", () => {
 
   test("is cloned if it cannot rewind, and persists the abstain flag first", () => {
     const [rewinding] = receiveHeartbeat(exLeader());
-    const [after, actions] = step(
-      rewinding,
-      { type: "rewound", term: 7, result: "impossible", errant: `${SERVER_UUID_A}:5` },
-      RAFT_STEP_INPUT,
-    );
+    const [after, actions] = applyEvent(rewinding, {
+      type: "rewound",
+      term: 7,
+      result: "impossible",
+      errant: `${SERVER_UUID_A}:5`,
+    });
     expect(summariseRaftActions(actions)).toEqual(["persist", "verb clone"]);
     expect(after.durable).toMatchObject({ abstain: true, cloning: true });
   });
 
   test("keeps its vote and retries if no donor responds", () => {
-    const [cloning] = step(exLeader(), started(), RAFT_STEP_INPUT);
+    const [cloning] = applyEvent(exLeader(), started());
     const [rewinding] = receiveHeartbeat(cloning);
     const impossible: RaftEvent = {
       type: "rewound",
@@ -198,13 +187,9 @@ describe("a previous primary", () => {
       result: "impossible",
       errant: `${SERVER_UUID_A}:5`,
     };
-    const [asked] = step(rewinding, impossible, RAFT_STEP_INPUT);
+    const [asked] = applyEvent(rewinding, impossible);
     expect(asked.durable).toMatchObject({ abstain: true, cloning: true });
-    const [after, actions] = step(
-      asked,
-      { type: "cloneAborted", term: 7, reason: "no donor" },
-      RAFT_STEP_INPUT,
-    );
+    const [after, actions] = applyEvent(asked, { type: "cloneAborted", term: 7, reason: "no donor" });
     expect(summariseRaftActions(actions)).toEqual(["persist", "tell VerbFailed", "tell CloneFailed"]);
     // The clone had to start mysqld with the tail.
     expect(after).toMatchObject({
@@ -213,21 +198,21 @@ describe("a previous primary", () => {
     });
     const later = { ...RAFT_STEP_INPUT, now: after.deadlines.retry ?? NaN };
     const heard: RaftEvent = { type: "message", message: sampleHeartbeat() };
-    expect(summariseRaftActions(step(after, heard, later)[1])).toContain("verb follow");
+    expect(summariseStep(step(after, heard, later))).toContain("verb follow");
   });
 
   test("keeps abstaining if a resumed clone is aborted", () => {
     const [cloning] = receiveHeartbeat(
       sampleRaftState({ durable: { cloning: true, abstain: true }, state: { mysqld: "down" } }),
     );
-    const [after] = step(cloning, { type: "cloneAborted", term: 7, reason: "no donor" }, RAFT_STEP_INPUT);
+    const [after] = applyEvent(cloning, { type: "cloneAborted", term: 7, reason: "no donor" });
     expect(after.durable).toMatchObject({ abstain: true, cloning: true });
   });
 
   test("passes the leader's set and the donor to the clone action", () => {
     const [rewinding] = receiveHeartbeat(exLeader(), { donor: MEMBER_C });
     const impossible: RaftEvent = { type: "rewound", term: 7, result: "impossible", errant: "" };
-    expect(step(rewinding, impossible, RAFT_STEP_INPUT)[1]).toContainEqual({
+    expect(applyEvent(rewinding, impossible)[1]).toContainEqual({
       do: "mysqld",
       term: 7,
       mysqldAction: {
@@ -246,7 +231,7 @@ describe("a previous primary", () => {
     const [asked] = receiveHeartbeat(sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_C) } }), {
       open: false,
     });
-    const [, actions] = step(asked, { type: "receiverLost", term: 7, purged: true }, RAFT_STEP_INPUT);
+    const [, actions] = applyEvent(asked, { type: "receiverLost", term: 7, purged: true });
     expect(actions).toContainEqual(
       expect.objectContaining({ mysqldAction: expect.objectContaining({ urgent: true }) }),
     );
@@ -258,11 +243,12 @@ describe("a previous primary", () => {
       state: { mysqld: "cloning" },
     });
     const savedCopyMessage = "kept in discarded/x.binlog";
-    const [reportedState, actions] = step(
-      cloning,
-      { type: "discarded", term: 7, gtids: `${SERVER_UUID_A}:5`, savedCopyMessage },
-      RAFT_STEP_INPUT,
-    );
+    const [reportedState, actions] = applyEvent(cloning, {
+      type: "discarded",
+      term: 7,
+      gtids: `${SERVER_UUID_A}:5`,
+      savedCopyMessage,
+    });
     expect(actions).toEqual([
       {
         do: "announce",
@@ -270,24 +256,26 @@ describe("a previous primary", () => {
       },
     ]);
     expect(
-      step(
-        reportedState,
-        { type: "discarded", term: 8, gtids: `${SERVER_UUID_A}:5`, savedCopyMessage },
-        RAFT_STEP_INPUT,
-      ),
+      applyEvent(reportedState, {
+        type: "discarded",
+        term: 8,
+        gtids: `${SERVER_UUID_A}:5`,
+        savedCopyMessage,
+      }),
     ).toEqual([reportedState, []]);
   });
 
   test("I9: is quarantined instead of cloned if the storage engine committed its tail before the crash", () => {
     const [rewinding] = receiveHeartbeat(exLeader());
-    const [after, actions] = step(
-      rewinding,
-      { type: "rewound", term: 7, result: "committed", errant: `${SERVER_UUID_A}:5` },
-      RAFT_STEP_INPUT,
-    );
+    const [after, actions] = applyEvent(rewinding, {
+      type: "rewound",
+      term: 7,
+      result: "committed",
+      errant: `${SERVER_UUID_A}:5`,
+    });
     expect(summariseRaftActions(actions)).toEqual(["persist", "tell Diverged"]);
     expect(after.durable.quarantined).toBe(`${SERVER_UUID_A}:5`);
-    expect(summariseRaftActions(receiveHeartbeat(after)[1])).not.toContain("verb follow");
+    expect(summariseStep(receiveHeartbeat(after))).not.toContain("verb follow");
   });
 });
 
@@ -296,14 +284,14 @@ describe("a previous primary that started with its tail and crashed again before
 
   test("is cloned instead of quarantined for its committed tail", () => {
     const [rewinding] = receiveHeartbeat(exLeader({ uncut: true }));
-    const [after, actions] = step(rewinding, rewound, RAFT_STEP_INPUT);
+    const [after, actions] = applyEvent(rewinding, rewound);
     expect(summariseRaftActions(actions)).toEqual(["persist", "verb clone"]);
     expect(after.durable.quarantined).toBe("");
   });
 
   test("is cloned instead of quarantined for transactions that it applied from another leader", () => {
     const [rewinding] = receiveHeartbeat(exLeader({ knownUuids: [SERVER_UUID_A, SERVER_UUID_B] }));
-    const [after] = step(rewinding, { ...rewound, errant: `${SERVER_UUID_B}:9` }, RAFT_STEP_INPUT);
+    const [after] = applyEvent(rewinding, { ...rewound, errant: `${SERVER_UUID_B}:9` });
     expect(after.durable).toMatchObject({ quarantined: "", cloning: true });
   });
 });
@@ -313,7 +301,7 @@ describe("a follower", () => {
 
   test("re-points while the leader is draining, and persists the term before receiving", () => {
     const draining = { receivable: false };
-    expect(summariseRaftActions(receiveHeartbeat(fresh(), draining)[1])).toEqual([
+    expect(summariseStep(receiveHeartbeat(fresh(), draining))).toEqual([
       "persist",
       "verb follow",
       `send heartbeatReply ${MEMBER_B}`,
@@ -322,17 +310,17 @@ describe("a follower", () => {
 
   test("waits for the leader to enable semi-sync if it is abstaining", () => {
     const abstainer = sampleRaftState({ durable: { abstain: true } });
-    expect(summariseRaftActions(receiveHeartbeat(abstainer, { receivable: false })[1])).toEqual([
+    expect(summariseStep(receiveHeartbeat(abstainer, { receivable: false }))).toEqual([
       `send heartbeatReply ${MEMBER_B}`,
     ]);
-    expect(summariseRaftActions(receiveHeartbeat(abstainer)[1])).toContain("verb follow");
+    expect(summariseStep(receiveHeartbeat(abstainer))).toContain("verb follow");
   });
 
   test("immediately reports that it is receiving, because the barrier waits for that", () => {
     const [asked] = receiveHeartbeat(fresh());
-    const [after, actions] = step(asked, { type: "followed", term: 7 }, RAFT_STEP_INPUT);
+    const [after, actions] = applyEvent(asked, { type: "followed", term: 7 });
     expect(listSentMessages(actions)).toMatchObject([{ type: "heartbeatReply", receiving: 7 }]);
-    expect(summariseRaftActions(receiveHeartbeat(after)[1])).toEqual([`send heartbeatReply ${MEMBER_B}`]);
+    expect(summariseStep(receiveHeartbeat(after))).toEqual([`send heartbeatReply ${MEMBER_B}`]);
   });
 
   test("I8: only replies with its own term to a heartbeat from an older term", () => {
@@ -344,9 +332,7 @@ describe("a follower", () => {
   test("I8: stops its receiver before following the leader of a newer term", () => {
     const state = sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_C) } });
     expect(
-      summariseRaftActions(
-        receiveHeartbeat(state, { term: 8, config: { ...THREE_VOTER_CONFIG, term: 8 } })[1],
-      ),
+      summariseStep(receiveHeartbeat(state, { term: 8, config: { ...THREE_VOTER_CONFIG, term: 8 } })),
     ).toEqual([
       "verb stopReceiver",
       "persist", // Term, configuration and the leader it follows in one.
@@ -358,29 +344,22 @@ describe("a follower", () => {
   test("is cloned if a crash explains its errant GTIDs, and otherwise quarantined", () => {
     const [asked] = receiveHeartbeat(fresh());
     expect(
-      summariseRaftActions(
-        step(asked, { type: "diverged", term: 7, errant: `${SERVER_UUID_C}:9` }, RAFT_STEP_INPUT)[1],
-      ),
+      summariseStep(applyEvent(asked, { type: "diverged", term: 7, errant: `${SERVER_UUID_C}:9` })),
     ).toEqual(["persist", "verb clone"]);
     expect(
-      summariseRaftActions(
-        step(asked, { type: "diverged", term: 7, errant: `${SERVER_UUID_A}:9` }, RAFT_STEP_INPUT)[1],
-      ),
+      summariseStep(applyEvent(asked, { type: "diverged", term: 7, errant: `${SERVER_UUID_A}:9` })),
     ).toEqual(["persist", "tell Diverged"]);
     const unknown = "99999999-9999-9999-9999-999999999999:1";
-    expect(
-      summariseRaftActions(step(asked, { type: "diverged", term: 7, errant: unknown }, RAFT_STEP_INPUT)[1]),
-    ).toEqual(["persist", "tell Diverged"]);
+    expect(summariseStep(applyEvent(asked, { type: "diverged", term: 7, errant: unknown }))).toEqual([
+      "persist",
+      "tell Diverged",
+    ]);
   });
 
   test("restores its previous receivedTerm if following stops at the divergence check", () => {
     const [asked] = receiveHeartbeat(sampleRaftState({ durable: { receivedTerm: 5 } }));
     expect(asked.durable.receivedTerm).toBe(7);
-    const [after, actions] = step(
-      asked,
-      { type: "diverged", term: 7, errant: `${SERVER_UUID_C}:9` },
-      RAFT_STEP_INPUT,
-    );
+    const [after, actions] = applyEvent(asked, { type: "diverged", term: 7, errant: `${SERVER_UUID_C}:9` });
     expect(after.durable.receivedTerm).toBe(5);
     expect(listPersistedStates(actions)).toMatchObject([{ receivedTerm: 5, abstain: true }]);
   });
@@ -405,8 +384,7 @@ describe("a follower", () => {
         mysqldAction: { name: "clone", donor: MEMBER_C, onlyIfSaved: true },
       });
       expect(
-        step(after, { type: "cloned", term: 7, hasAllReceived: true }, RAFT_STEP_INPUT)[0].durable
-          .quarantined,
+        applyEvent(after, { type: "cloned", term: 7, hasAllReceived: true })[0].durable.quarantined,
       ).toBe("");
     });
 
@@ -421,59 +399,51 @@ describe("a follower", () => {
         from: calm,
       },
     ])("is not rebuilt $name", ({ state, from }) => {
-      expect(summariseRaftActions(receiveHeartbeat(diverged(state), from)[1])).not.toContain("verb clone");
+      expect(summariseStep(receiveHeartbeat(diverged(state), from))).not.toContain("verb clone");
     });
 
     test("is rebuilt again an hour after the last attempt", () => {
       expect(
-        summariseRaftActions(receiveHeartbeat(diverged({ rebuiltAt: SAMPLE_NOW_MS - 3_600_000 }), calm)[1]),
+        summariseStep(receiveHeartbeat(diverged({ rebuiltAt: SAMPLE_NOW_MS - 3_600_000 }), calm)),
       ).toContain("verb clone");
     });
   });
 
   test("restarts a dead mysqld immediately, and a failing one with backoff", () => {
-    const [down, actions] = step(
-      sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B) } }),
-      { type: "mysqldExited" },
-      RAFT_STEP_INPUT,
-    );
+    const [down, actions] = applyEvent(sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B) } }), {
+      type: "mysqldExited",
+    });
     expect(summariseRaftActions(actions)).toEqual(["verb startMysqld"]);
-    const [waiting] = step(
-      down,
-      { type: "failed", term: 7, actionName: "startMysqld", reason: "x" },
-      RAFT_STEP_INPUT,
-    );
+    const [waiting] = applyEvent(down, { type: "failed", term: 7, actionName: "startMysqld", reason: "x" });
     expect(waiting.deadlines.retry).toBe(SAMPLE_NOW_MS + 400);
     expect(reconcileFollowerMysqld(waiting, RAFT_STEP_INPUT)[1]).toEqual([]);
-    expect(
-      summariseRaftActions(step(waiting, { type: "timer" }, { now: SAMPLE_NOW_MS + 400, random: 0 })[1]),
-    ).toEqual(["verb startMysqld"]);
+    expect(summariseStep(step(waiting, { type: "timer" }, { now: SAMPLE_NOW_MS + 400, random: 0 }))).toEqual([
+      "verb startMysqld",
+    ]);
   });
 });
 
 describe("cloning", () => {
   test("the result of a follow action is ignored while a clone is running", () => {
     const [asked] = receiveHeartbeat(sampleRaftState());
-    const [cloning] = step(asked, { type: "rebuild" }, RAFT_STEP_INPUT);
+    const [cloning] = applyEvent(asked, { type: "rebuild" });
     expect(cloning.mysqld).toBe("cloning");
-    const [overtaken, actions] = step(cloning, { type: "followed", term: 7 }, RAFT_STEP_INPUT);
+    const [overtaken, actions] = applyEvent(cloning, { type: "followed", term: 7 });
     expect(summariseRaftActions(actions)).not.toContain("tell MemberJoined");
-    expect(
-      summariseRaftActions(
-        step(overtaken, { type: "cloned", term: 7, hasAllReceived: true }, RAFT_STEP_INPUT)[1],
-      ),
-    ).toContain("verb follow");
+    expect(summariseStep(applyEvent(overtaken, { type: "cloned", term: 7, hasAllReceived: true }))).toContain(
+      "verb follow",
+    );
   });
 
   test("a rebuild request is ignored during a rewind", () => {
     const [rewinding] = receiveHeartbeat(exLeader());
-    expect(step(rewinding, { type: "rebuild" }, RAFT_STEP_INPUT)).toEqual([rewinding, []]);
+    expect(applyEvent(rewinding, { type: "rebuild" })).toEqual([rewinding, []]);
   });
 
   test("an interrupted clone resumes when a leader makes contact", () => {
     const state = sampleRaftState({ durable: { cloning: true, abstain: true }, state: { mysqld: "down" } });
-    expect(summariseRaftActions(step(state, started(), RAFT_STEP_INPUT)[1])).toEqual([]);
-    expect(summariseRaftActions(receiveHeartbeat(state)[1])).toContain("verb clone");
+    expect(summariseStep(applyEvent(state, started()))).toEqual([]);
+    expect(summariseStep(receiveHeartbeat(state))).toContain("verb clone");
   });
 });
 
@@ -482,8 +452,8 @@ test("MemberJoined is emitted for the first follow after mysqld starts, but not 
     state: { role: sampleFollowerRole(MEMBER_B, { followStatus: "requested" }) },
   });
   const followed: RaftEvent = { type: "followed", term: 7 };
-  expect(summariseRaftActions(step(asked, followed, RAFT_STEP_INPUT)[1])).toContain("tell MemberJoined");
-  expect(
-    summariseRaftActions(step({ ...asked, hasJoined: true }, followed, RAFT_STEP_INPUT)[1]),
-  ).not.toContain("tell MemberJoined");
+  expect(summariseStep(applyEvent(asked, followed))).toContain("tell MemberJoined");
+  expect(summariseStep(applyEvent({ ...asked, hasJoined: true }, followed))).not.toContain(
+    "tell MemberJoined",
+  );
 });

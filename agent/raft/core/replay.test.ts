@@ -1,6 +1,7 @@
 /** After an aborted clone, an empty member either replays the binary logs or waits for its donor. */
 import { expect, test } from "vitest";
 import { sampleHeartbeat, RAFT_STEP_INPUT, sampleRaftState } from "../../../test/samples/raft";
+import { applyEvent, receiveHeartbeat } from "../../../test/samples/raftSteps";
 import { step, type RaftEvent, type MysqldAction } from "./index";
 
 function afterAborted(
@@ -9,12 +10,8 @@ function afterAborted(
   const cloning = sampleRaftState({
     state: { mysqld: "cloning", beforeClone: { abstain: false, cloning: false } },
   });
-  const [hearing] = step(cloning, { type: "message", message: sampleHeartbeat() }, RAFT_STEP_INPUT);
-  const [state] = step(
-    hearing,
-    { type: "cloneAborted", term: 7, reason: "no donor", ...aborted },
-    RAFT_STEP_INPUT,
-  );
+  const [hearing] = receiveHeartbeat(cloning);
+  const [state] = applyEvent(hearing, { type: "cloneAborted", term: 7, reason: "no donor", ...aborted });
   const later = { ...RAFT_STEP_INPUT, now: state.deadlines.retry ?? NaN };
   const heard: RaftEvent = { type: "message", message: sampleHeartbeat() };
   return step(state, heard, later)[1].flatMap((each) => (each.do === "mysqld" ? each.mysqldAction : []))[0];

@@ -2,7 +2,6 @@ import { describe, expect, test } from "vitest";
 import {
   MEMBER_B,
   THREE_VOTER_CONFIG,
-  RAFT_STEP_INPUT,
   RAFT_CLUSTER_ID,
   sampleRaftState,
   SAMPLE_NOW_MS,
@@ -11,15 +10,15 @@ import {
   sampleVoteRequest,
   summariseRaftActions,
 } from "../../../test/samples/raft";
-import { step } from "./index";
-import type { RaftEvent, PreVoteReply, RaftStepResult } from "./index";
+import { applyEvent, deliverMessage, summariseStep } from "../../../test/samples/raftSteps";
+import { step, type RaftEvent, type PreVoteReply, type RaftStepResult } from "./index";
 
 const started: RaftEvent = { type: "started", mysqld: "down", writable: false, unsafeData: false };
 const exLeader = () => sampleRaftState({ durable: { ledTerm: 6, tail: true }, state: { mysqld: "down" } });
 
 describe("a previous leader whose mysqld is down", () => {
   test("first waits one election timeout for an elected leader", () => {
-    const [after, actions] = step(exLeader(), started, RAFT_STEP_INPUT);
+    const [after, actions] = applyEvent(exLeader(), started);
     expect(summariseRaftActions(actions)).toEqual([]);
     // The others may be starting too.
     expect(after.deadlines.leaderWait).toBe(SAMPLE_NOW_MS + SAMPLE_RAFT_TUNING.electionMaxMs + 5_000);
@@ -27,8 +26,7 @@ describe("a previous leader whose mysqld is down", () => {
 
   const later = { now: SAMPLE_NOW_MS + SAMPLE_RAFT_TUNING.electionMaxMs + 5_000, random: 0.5 };
   const next = { ...later, now: later.now + SAMPLE_RAFT_TUNING.electionMinMs };
-  const asking = (): RaftStepResult =>
-    step(step(exLeader(), started, RAFT_STEP_INPUT)[0], { type: "timer" }, later);
+  const asking = (): RaftStepResult => step(applyEvent(exLeader(), started)[0], { type: "timer" }, later);
   const answer = (more: Partial<PreVoteReply> = {}): RaftEvent => ({
     type: "message",
     message: {
@@ -49,9 +47,7 @@ describe("a previous leader whose mysqld is down", () => {
       { type: "preVote" },
     ]);
     expect(after.deadlines.leaderWait).toBe(next.now);
-    expect(summariseRaftActions(step(after, { type: "timer" }, next)[1])).toEqual(
-      summariseRaftActions(actions),
-    );
+    expect(summariseStep(step(after, { type: "timer" }, next))).toEqual(summariseRaftActions(actions));
   });
 
   /** Returns the number of probes with these replies after which mysqld starts. */
@@ -88,9 +84,7 @@ describe("a previous leader whose mysqld is down", () => {
     const newer = { ...THREE_VOTER_CONFIG, version: THREE_VOTER_CONFIG.version + 1 };
     for (const other of [answer({ config: newer }), answer({ term: 9 }), answer({ from: "x-9.z" })]) {
       const [replied] = step(asking()[0], other, later);
-      expect(summariseRaftActions(step(replied, { type: "timer" }, next)[1])).not.toContain(
-        "verb startMysqld",
-      );
+      expect(summariseStep(step(replied, { type: "timer" }, next))).not.toContain("verb startMysqld");
     }
   });
 
@@ -102,8 +96,8 @@ describe("a previous leader whose mysqld is down", () => {
     };
     const away = sampleRaftState({ durable: { tail: true, config: left }, state: { mysqld: "down" } });
     const waiting = { ...away, deadlines: { leaderWait: SAMPLE_NOW_MS } };
-    expect(step(waiting, { type: "timer" }, RAFT_STEP_INPUT)[1]).toEqual([]);
-    expect(step(waiting, { type: "timer" }, RAFT_STEP_INPUT)[0].deadlines.leaderWait).toBe(
+    expect(applyEvent(waiting, { type: "timer" })[1]).toEqual([]);
+    expect(applyEvent(waiting, { type: "timer" })[0].deadlines.leaderWait).toBe(
       SAMPLE_NOW_MS + SAMPLE_RAFT_TUNING.electionMinMs,
     );
   });
@@ -111,18 +105,15 @@ describe("a previous leader whose mysqld is down", () => {
   test("gets a reply to its probe from a member that is starting mysqld", () => {
     const starting = sampleRaftState({ state: { mysqld: "starting" } });
     const request: RaftEvent = { type: "message", message: { ...sampleVoteRequest(), type: "preVote" } };
-    expect(listSentMessages(step(starting, request, RAFT_STEP_INPUT)[1])).toMatchObject([
+    expect(listSentMessages(applyEvent(starting, request)[1])).toMatchObject([
       { type: "preVoteReply", granted: false },
     ]);
   });
 
   test("starts mysqld when quorum loss recovery is planned, so that it can report its GTIDs", () => {
     const planned: RaftEvent = { type: "recoveryPlanned" };
-    expect(summariseRaftActions(step(asking()[0], planned, later)[1])).toEqual([
-      "persist",
-      "verb startMysqld",
-    ]);
-    expect(summariseRaftActions(step(sampleRaftState(), planned, later)[1])).toEqual([]);
+    expect(summariseStep(step(asking()[0], planned, later))).toEqual(["persist", "verb startMysqld"]);
+    expect(summariseStep(step(sampleRaftState(), planned, later))).toEqual([]);
   });
 
   test("shortens its wait when a candidate requests its vote", () => {
@@ -132,7 +123,7 @@ describe("a previous leader whose mysqld is down", () => {
       deadlines: { leaderWait: SAMPLE_NOW_MS + 4_000 },
     };
     for (const message of [sampleVoteRequest(), { ...sampleVoteRequest(), type: "preVote" } as const])
-      expect(step(waiting, { type: "message", message }, RAFT_STEP_INPUT)[0].deadlines.leaderWait).toBe(
+      expect(deliverMessage(waiting, message)[0].deadlines.leaderWait).toBe(
         SAMPLE_NOW_MS + SAMPLE_RAFT_TUNING.electionMinMs,
       );
   });

@@ -11,7 +11,6 @@ import {
   sampleFollowerRole,
   sampleHeartbeat,
   sampleHeartbeatReply,
-  RAFT_STEP_INPUT,
   sampleLeaderState as ordinaryLeader,
   sampleLeaderRole,
   sampleRaftState,
@@ -21,8 +20,15 @@ import {
   sampleVoteRequest,
   summariseRaftActions,
 } from "../../../test/samples/raft";
-import { getNextTimerDeadline, step, findSwitchoverBlocker } from "./index";
-import type { RaftEvent, HeartbeatReply, LeaderRole } from "./index";
+import { applyEvent, deliverMessage, receiveHeartbeat, summariseStep } from "../../../test/samples/raftSteps";
+import {
+  getNextTimerDeadline,
+  step,
+  findSwitchoverBlocker,
+  type RaftEvent,
+  type HeartbeatReply,
+  type LeaderRole,
+} from "./index";
 import { SWITCHOVER_CATCH_UP_TIMEOUT_MS, MAX_SWITCHOVER_LAG_MS } from "./transfer";
 
 const transfer = (to?: string): RaftEvent => ({ type: "transfer", to, reason: "asked for" });
@@ -33,9 +39,9 @@ const leader: typeof ordinaryLeader = (role, change) =>
 
 describe("a switchover", () => {
   test("closes the gate, waits for pending commits, gives up the term and then sends TimeoutNow", () => {
-    const [quiescing, first] = step(leader(), transfer("x-2"), RAFT_STEP_INPUT);
+    const [quiescing, first] = applyEvent(leader(), transfer("x-2"));
     expect(summariseRaftActions(first)).toEqual(["closeGate", "verb quiesce"]);
-    const [after, second] = step(quiescing, { type: "quiesced", term: 7, executed: "" }, RAFT_STEP_INPUT);
+    const [after, second] = applyEvent(quiescing, { type: "quiesced", term: 7, executed: "" });
     const handsOver = ["closeGate", "verb fence", "tell Fenced", `send timeoutNow ${MEMBER_C}`];
     // Fencing a closed mysqld may outlast the lease, and the watchdog has no clients to cut off.
     expect(summariseRaftActions(second)).toEqual(["watchdog off", ...handsOver]);
@@ -44,26 +50,19 @@ describe("a switchover", () => {
 
   test("makes the target a candidate without a timeout or pre-vote, citing the leader's term", () => {
     const target = sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B) } });
-    const [standing, first] = step(
-      target,
-      {
-        type: "message",
-        message: {
-          type: "timeoutNow",
-          clusterId: RAFT_CLUSTER_ID,
-          from: MEMBER_B,
-          term: 7,
-          cause: "transfer",
-        },
-      },
-      RAFT_STEP_INPUT,
-    );
+    const [standing, first] = deliverMessage(target, {
+      type: "timeoutNow",
+      clusterId: RAFT_CLUSTER_ID,
+      from: MEMBER_B,
+      term: 7,
+      cause: "transfer",
+    });
     expect(summariseRaftActions(first)).toEqual(["verb stopReceiver", "persist"]);
-    const [, second] = step(
-      standing,
-      { type: "receiverStopped", term: 8, received: `${RAFT_CLUSTER_ID}:1-7` },
-      RAFT_STEP_INPUT,
-    );
+    const [, second] = applyEvent(standing, {
+      type: "receiverStopped",
+      term: 8,
+      received: `${RAFT_CLUSTER_ID}:1-7`,
+    });
     expect(listSentMessages(second)).toMatchObject([
       { type: "vote", transfer: 7, term: 8 },
       { type: "vote", transfer: 7, term: 8 },
@@ -71,24 +70,23 @@ describe("a switchover", () => {
   });
 
   test("is still reported as a switchover if a failure cuts it short", () => {
-    const [quiescing] = step(leader(), transfer("x-2"), RAFT_STEP_INPUT);
+    const [quiescing] = applyEvent(leader(), transfer("x-2"));
     const causes = [
       { type: "mysqldExited" },
       { type: "failed", term: 7, actionName: "quiesce", reason: "" },
     ] as const;
     for (const event of causes) {
-      const [after, actions] = step(quiescing, event, RAFT_STEP_INPUT);
-      const all = [...actions, ...step(after, { type: "fenced", term: 7, killed: true }, RAFT_STEP_INPUT)[1]];
+      const [after, actions] = applyEvent(quiescing, event);
+      const all = [...actions, ...applyEvent(after, { type: "fenced", term: 7, killed: true })[1]];
       expect(listSentMessages(all)).toMatchObject([{ type: "timeoutNow", cause: "transfer" }]);
     }
   });
 
   test("picks a follower that was alive at the last reply if the leader's agent was paused", () => {
     const late = { now: SAMPLE_NOW_MS + SAMPLE_RAFT_TUNING.electionMinMs + 50, random: 0.5 };
-    const [quiescing] = step(
+    const [quiescing] = applyEvent(
       { ...leader({ leaseUntil: SAMPLE_NOW_MS + 400 }), deadlines: { lease: SAMPLE_NOW_MS + 400 } },
       { type: "shutdown" },
-      RAFT_STEP_INPUT,
     );
     const [closing] = step(quiescing, { type: "timer" }, late);
     const [, actions] = step(closing, { type: "fenced", term: 7, killed: true }, late);
@@ -98,30 +96,21 @@ describe("a switchover", () => {
   test("ignores TimeoutNow from another term", () => {
     const state = sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B) } });
     expect(
-      step(
-        state,
-        {
-          type: "message",
-          message: {
-            type: "timeoutNow",
-            clusterId: RAFT_CLUSTER_ID,
-            from: MEMBER_B,
-            term: 6,
-            cause: "transfer",
-          },
-        },
-        RAFT_STEP_INPUT,
-      ),
+      deliverMessage(state, {
+        type: "timeoutNow",
+        clusterId: RAFT_CLUSTER_ID,
+        from: MEMBER_B,
+        term: 6,
+        cause: "transfer",
+      }),
     ).toEqual([state, []]);
   });
 
   test("gives up leadership even if it times out", () => {
-    const [quiescing] = step(leader(), transfer(), RAFT_STEP_INPUT);
+    const [quiescing] = applyEvent(leader(), transfer());
     const late = { now: quiescing.deadlines.transfer ?? 0, random: 0.5 };
     expect(
-      summariseRaftActions(
-        step({ ...quiescing, deadlines: { transfer: late.now } }, { type: "timer" }, late)[1],
-      ),
+      summariseStep(step({ ...quiescing, deadlines: { transfer: late.now } }, { type: "timer" }, late)),
     ).toContain("verb fence");
   });
 
@@ -148,7 +137,7 @@ describe("a switchover", () => {
       type: "SwitchoverDropped",
       reason: "no replica is replicating from the primary; try again when one is",
     };
-    expect(step(state, transfer(), RAFT_STEP_INPUT)).toEqual([state, [{ do: "announce", event }]]);
+    expect(applyEvent(state, transfer())).toEqual([state, [{ do: "announce", event }]]);
   });
 });
 
@@ -160,14 +149,14 @@ describe("waiting for the switchover target to catch up", () => {
     to?: string,
     peers = { [MEMBER_B]: holder(MEMBER_B), [MEMBER_C]: samplePeerState(MEMBER_C) },
   ) => {
-    const [quiescing] = step(leader({ peers }), transfer(to), RAFT_STEP_INPUT);
-    return step(quiescing, { type: "quiesced", term: 7, executed }, RAFT_STEP_INPUT);
+    const [quiescing] = applyEvent(leader({ peers }), transfer(to));
+    return applyEvent(quiescing, { type: "quiesced", term: 7, executed });
   };
   const reply = (from: string, change: Partial<HeartbeatReply>): RaftEvent =>
     sampleHeartbeatReply(from, { round: 11, ...change });
 
   test("needs no further heartbeat if the target is known to have every commit", () => {
-    expect(summariseRaftActions(quiesced("x-1")[1])).toEqual([
+    expect(summariseStep(quiesced("x-1"))).toEqual([
       "watchdog off",
       "closeGate",
       "verb fence",
@@ -178,7 +167,7 @@ describe("waiting for the switchover target to catch up", () => {
 
   test("accepts any follower that has every commit if no target was requested", () => {
     const peers = { [MEMBER_B]: samplePeerState(MEMBER_B), [MEMBER_C]: holder(MEMBER_C) };
-    expect(summariseRaftActions(quiesced(undefined, peers)[1])).toContain(`send timeoutNow ${MEMBER_C}`);
+    expect(summariseStep(quiesced(undefined, peers))).toContain(`send timeoutNow ${MEMBER_C}`);
   });
 
   test("polls the followers immediately and keeps leadership until the requested target has every commit", () => {
@@ -190,28 +179,27 @@ describe("waiting for the switchover target to catch up", () => {
     ]);
     expect(listSentMessages(asked)).toMatchObject([{ marker: executed }, { marker: executed }]);
     expect(asking.deadlines.heartbeat).toBeLessThanOrEqual(SAMPLE_NOW_MS + 50);
-    const [waiting, nothing] = step(asking, reply(MEMBER_C, {}), RAFT_STEP_INPUT);
+    const [waiting, nothing] = applyEvent(asking, reply(MEMBER_C, {}));
     expect([waiting.role.role, listSentMessages(nothing)]).toEqual(["leader", []]);
-    const [after, actions] = step(
+    const [after, actions] = applyEvent(
       waiting,
       reply(MEMBER_C, { received: `${executed},${SERVER_UUID_B}:1` }),
-      RAFT_STEP_INPUT,
     );
     expect(summariseRaftActions(actions)).toContain(`send timeoutNow ${MEMBER_C}`);
     expect(after.role.role).toBe("follower");
   });
 
   test("waits for another voter that could follow if the requested target is unavailable", () => {
-    const [quiescing] = step(leader(), transfer("x-2"), RAFT_STEP_INPUT);
+    const [quiescing] = applyEvent(leader(), transfer("x-2"));
     const closed = (other: Parameters<typeof samplePeerState>[1]) => {
       const peers = {
         [MEMBER_B]: samplePeerState(MEMBER_B, { receivingTerm: 0, ...other }),
         [MEMBER_C]: samplePeerState(MEMBER_C, { lastReplyAt: SAMPLE_NOW_MS - 5_000 }),
       };
       const state = { ...quiescing, role: { ...(quiescing.role as LeaderRole), peers } };
-      return step(state, { type: "quiesced", term: 7, executed }, RAFT_STEP_INPUT)[0];
+      return applyEvent(state, { type: "quiesced", term: 7, executed })[0];
     };
-    const [, actions] = step(closed({}), reply(MEMBER_B, { received: executed }), RAFT_STEP_INPUT);
+    const [, actions] = applyEvent(closed({}), reply(MEMBER_B, { received: executed }));
     expect(summariseRaftActions(actions)).toContain(`send timeoutNow ${MEMBER_B}`);
     for (const unable of [{ canVote: false }, { abstain: true }, { lastReplyAt: SAMPLE_NOW_MS - 5_000 }])
       expect(closed(unable).role.role).toBe("follower");
@@ -225,9 +213,9 @@ describe("waiting for the switchover target to catch up", () => {
       type: "message",
       message: sampleHeartbeat({ from: MEMBER_B, marker: executed }),
     };
-    const [looking, first] = step(follower, asks, RAFT_STEP_INPUT);
+    const [looking, first] = applyEvent(follower, asks);
     expect(summariseRaftActions(first)).toEqual([`send heartbeatReply ${MEMBER_B}`, "verb readReceived"]);
-    const [, second] = step(looking, { type: "receivedRead", term: 7, received: executed }, RAFT_STEP_INPUT);
+    const [, second] = applyEvent(looking, { type: "receivedRead", term: 7, received: executed });
     expect(listSentMessages(second)).toMatchObject([{ type: "heartbeatReply", received: executed }]);
   });
 
@@ -261,7 +249,7 @@ describe("waiting for the switchover target to catch up", () => {
       const state = { ...leader({ ...role, peers }), deadlines: { transfer: late.now } };
       const [after, actions] = step(state, { type: "timer" }, late);
       return known === undefined
-        ? summariseRaftActions(step(after, { type: "fenced", term: 7, killed: false }, late)[1])
+        ? summariseStep(step(after, { type: "fenced", term: 7, killed: false }, late))
         : summariseRaftActions(actions);
     };
     expect(actionsOnTimeout(executed)).toContain(`send timeoutNow ${MEMBER_B}`);
@@ -278,45 +266,41 @@ describe("waiting for the switchover target to catch up", () => {
       [MEMBER_C]: samplePeerState(MEMBER_C),
     });
     expect(summariseRaftActions(asked)).not.toContain(`send timeoutNow ${MEMBER_B}`);
-    expect(
-      summariseRaftActions(step(asking, reply(MEMBER_C, { received: executed }), RAFT_STEP_INPUT)[1]),
-    ).toContain(`send timeoutNow ${MEMBER_C}`);
-    expect(
-      summariseRaftActions(quiesced(undefined, { [MEMBER_B]: samplePeerState(MEMBER_B, late) })[1]),
-    ).toContain(`send timeoutNow ${MEMBER_B}`);
+    expect(summariseStep(applyEvent(asking, reply(MEMBER_C, { received: executed })))).toContain(
+      `send timeoutNow ${MEMBER_C}`,
+    );
+    expect(summariseStep(quiesced(undefined, { [MEMBER_B]: samplePeerState(MEMBER_B, late) }))).toContain(
+      `send timeoutNow ${MEMBER_B}`,
+    );
     const both = {
       [MEMBER_B]: samplePeerState(MEMBER_B, late),
       [MEMBER_C]: samplePeerState(MEMBER_C, { ...late, health: { ...behind, lagMs: 9_000 } }),
     };
-    expect(summariseRaftActions(quiesced(undefined, both)[1])).toContain(`send timeoutNow ${MEMBER_B}`);
+    expect(summariseStep(quiesced(undefined, both))).toContain(`send timeoutNow ${MEMBER_B}`);
   });
 
   test("chooses another follower if the requested target stops following", () => {
     const [asking] = quiesced("x-2");
-    expect(
-      summariseRaftActions(step(asking, reply(MEMBER_C, { receiving: 0 }), RAFT_STEP_INPUT)[1]),
-    ).toContain(`send timeoutNow ${MEMBER_B}`);
+    expect(summariseStep(applyEvent(asking, reply(MEMBER_C, { receiving: 0 })))).toContain(
+      `send timeoutNow ${MEMBER_B}`,
+    );
   });
 });
 
 describe("when the pod terminates", () => {
   test("a follower exits cleanly and immediately", () => {
     expect(
-      step(
-        sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B) } }),
-        { type: "shutdown" },
-        RAFT_STEP_INPUT,
-      )[1],
+      applyEvent(sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B) } }), { type: "shutdown" })[1],
     ).toEqual([{ do: "exit", clean: true }]);
   });
 
   test("a leader switches over and exits once fencing is confirmed", () => {
-    const [quiescing, first] = step(leader(), { type: "shutdown" }, RAFT_STEP_INPUT);
+    const [quiescing, first] = applyEvent(leader(), { type: "shutdown" });
     expect(summariseRaftActions(first)).toEqual(["closeGate", "verb quiesce"]);
-    const [fencing, second] = step(quiescing, { type: "quiesced", term: 7, executed: "" }, RAFT_STEP_INPUT);
+    const [fencing, second] = applyEvent(quiescing, { type: "quiesced", term: 7, executed: "" });
     expect(summariseRaftActions(second)).toContain(`send timeoutNow ${MEMBER_B}`);
     expect(summariseRaftActions(second)).not.toContain("exit");
-    expect(step(fencing, { type: "fenced", term: 7, killed: false }, RAFT_STEP_INPUT)[1]).toContainEqual({
+    expect(applyEvent(fencing, { type: "fenced", term: 7, killed: false })[1]).toContainEqual({
       do: "exit",
       clean: true,
     });
@@ -327,12 +311,8 @@ describe("when the pod terminates", () => {
       [MEMBER_B]: samplePeerState(MEMBER_B, { received: "" }),
       [MEMBER_C]: samplePeerState(MEMBER_C, { received: "" }),
     };
-    const [quiescing] = step(leader({ peers }), transfer("x-2"), RAFT_STEP_INPUT);
-    const [waiting] = step(
-      quiescing,
-      { type: "quiesced", term: 7, executed: `${SERVER_UUID_A}:1-9` },
-      RAFT_STEP_INPUT,
-    );
+    const [quiescing] = applyEvent(leader({ peers }), transfer("x-2"));
+    const [waiting] = applyEvent(quiescing, { type: "quiesced", term: 7, executed: `${SERVER_UUID_A}:1-9` });
     const [ending] = step(waiting, { type: "shutdown" }, { now: SAMPLE_NOW_MS + 900, random: 0.5 });
     expect([ending.shuttingDown, ending.deadlines.transfer]).toEqual([
       true,
@@ -341,41 +321,31 @@ describe("when the pod terminates", () => {
   });
 
   test("a leader without reachable followers still exits", () => {
-    const [quiescing] = step(leader({ peers: {} }), { type: "shutdown" }, RAFT_STEP_INPUT);
-    const [fencing] = step(quiescing, { type: "quiesced", term: 7, executed: "" }, RAFT_STEP_INPUT);
-    expect(
-      summariseRaftActions(step(fencing, { type: "fenced", term: 7, killed: true }, RAFT_STEP_INPUT)[1]),
-    ).toContain("exit");
+    const [quiescing] = applyEvent(leader({ peers: {} }), { type: "shutdown" });
+    const [fencing] = applyEvent(quiescing, { type: "quiesced", term: 7, executed: "" });
+    expect(summariseStep(applyEvent(fencing, { type: "fenced", term: 7, killed: true }))).toContain("exit");
   });
 
   test("the member neither takes part in elections nor restarts mysqld", () => {
-    const [ending] = step(
-      sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B) } }),
-      { type: "shutdown" },
-      RAFT_STEP_INPUT,
-    );
-    expect(summariseRaftActions(step(ending, { type: "mysqldExited" }, RAFT_STEP_INPUT)[1])).toEqual([]);
+    const [ending] = applyEvent(sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B) } }), {
+      type: "shutdown",
+    });
+    expect(summariseStep(applyEvent(ending, { type: "mysqldExited" }))).toEqual([]);
     const asked: RaftEvent = { type: "message", message: sampleVoteRequest({ from: MEMBER_B, transfer: 7 }) };
-    expect(summariseRaftActions(step(ending, asked, RAFT_STEP_INPUT)[1])).toEqual([]);
+    expect(summariseStep(applyEvent(ending, asked))).toEqual([]);
   });
 
   test("the member replies to the next leader while mysqld stops, which supports that leader's lease", () => {
-    const [ending] = step(
-      sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B) } }),
-      { type: "shutdown" },
-      RAFT_STEP_INPUT,
-    );
-    const [later, actions] = step(
-      ending,
-      { type: "message", message: sampleHeartbeat({ from: MEMBER_C, term: 8 }) },
-      RAFT_STEP_INPUT,
-    );
+    const [ending] = applyEvent(sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B) } }), {
+      type: "shutdown",
+    });
+    const [later, actions] = receiveHeartbeat(ending, { from: MEMBER_C, term: 8 });
     expect(summariseRaftActions(actions)).toEqual(["persist", `send heartbeatReply ${MEMBER_C}`]);
     // The member is neither a switchover target nor readable, but makes the same promise as any other
     // follower.
     const answer = { term: 8, receiving: 0, abstain: true, patienceMs: 600, health: { serving: false } };
     expect(listSentMessages(actions)).toMatchObject([answer]);
-    expect([getNextTimerDeadline(later), step(later, { type: "shutdown" }, RAFT_STEP_INPUT)[1]]).toEqual([
+    expect([getNextTimerDeadline(later), applyEvent(later, { type: "shutdown" })[1]]).toEqual([
       undefined,
       [],
     ]);
@@ -384,19 +354,15 @@ describe("when the pod terminates", () => {
 
 describe("a stalled leader", () => {
   test("I7: is fenced before it sends TimeoutNow", () => {
-    const [after, actions] = step(leader(), { type: "stalled", term: 7 }, RAFT_STEP_INPUT);
+    const [after, actions] = applyEvent(leader(), { type: "stalled", term: 7 });
     expect(summariseRaftActions(actions)).toEqual(["closeGate", "verb fence", "tell Fenced"]);
     expect(after.role.role).toBe("follower");
     const fenced: RaftEvent = { type: "fenced", term: 7, killed: true };
-    expect(listSentMessages(step(after, fenced, RAFT_STEP_INPUT)[1])).toMatchObject([
+    expect(listSentMessages(applyEvent(after, fenced)[1])).toMatchObject([
       { type: "timeoutNow", cause: "stalled" },
     ]);
-    const later = step(
-      after,
-      { type: "message", message: sampleHeartbeat({ from: MEMBER_C, term: 8 }) },
-      RAFT_STEP_INPUT,
-    )[0];
-    expect(listSentMessages(step(later, fenced, RAFT_STEP_INPUT)[1])).toEqual([]); // There is already a new leader.
+    const later = receiveHeartbeat(after, { from: MEMBER_C, term: 8 })[0];
+    expect(listSentMessages(applyEvent(later, fenced)[1])).toEqual([]); // There is already a new leader.
   });
 });
 
@@ -405,17 +371,14 @@ describe("a receiver that stops unexpectedly", () => {
   const follower = () => sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B) } });
 
   test("is restarted after a delay", () => {
-    const [waiting, actions] = step(follower(), lost(false), RAFT_STEP_INPUT);
+    const [waiting, actions] = applyEvent(follower(), lost(false));
     expect(summariseRaftActions(actions)).toEqual([]);
     const later = { now: waiting.deadlines.retry ?? 0, random: 0.5 };
-    expect(summariseRaftActions(step(waiting, { type: "timer" }, later)[1])).toContain("verb follow");
+    expect(summariseStep(step(waiting, { type: "timer" }, later))).toContain("verb follow");
   });
 
   test("triggers a clone if the leader has purged the binary logs", () => {
-    expect(summariseRaftActions(step(follower(), lost(true), RAFT_STEP_INPUT)[1])).toEqual([
-      "persist",
-      "verb clone",
-    ]);
+    expect(summariseStep(applyEvent(follower(), lost(true)))).toEqual(["persist", "verb clone"]);
   });
 });
 
@@ -431,21 +394,17 @@ describe("stopping the cluster", () => {
   };
 
   test("the leader closes, lets pending commits finish and steps down without sending TimeoutNow", () => {
-    const [quiescing, first] = step(leader(), stop, RAFT_STEP_INPUT);
+    const [quiescing, first] = applyEvent(leader(), stop);
     expect(summariseRaftActions(first)).toEqual(["closeGate", "verb quiesce"]);
-    const [after, second] = step(quiescing, { type: "quiesced", term: 7, executed: "" }, RAFT_STEP_INPUT);
+    const [after, second] = applyEvent(quiescing, { type: "quiesced", term: 7, executed: "" });
     expect(summariseRaftActions(second)).toEqual(["watchdog off", "closeGate", "verb fence", "tell Fenced"]);
     expect(after.role.role).toBe("follower");
   });
 
   test("ends a switchover that is waiting for its target, without sending TimeoutNow", () => {
-    const [quiescing] = step(leader(), transfer("x-2"), RAFT_STEP_INPUT);
-    const [waiting] = step(
-      quiescing,
-      { type: "quiesced", term: 7, executed: `${SERVER_UUID_A}:1` },
-      RAFT_STEP_INPUT,
-    );
-    const [stopping] = step(waiting, stop, RAFT_STEP_INPUT);
+    const [quiescing] = applyEvent(leader(), transfer("x-2"));
+    const [waiting] = applyEvent(quiescing, { type: "quiesced", term: 7, executed: `${SERVER_UUID_A}:1` });
+    const [stopping] = applyEvent(waiting, stop);
     const later = { now: stopping.deadlines.heartbeat ?? 0, random: 0.5 };
     const [after, actions] = step(
       { ...stopping, deadlines: { heartbeat: later.now } },
@@ -459,27 +418,19 @@ describe("stopping the cluster", () => {
   });
 
   test("a leader that is still being promoted closes as soon as it has opened", () => {
-    const [opening, none] = step(leader({ phase: "opening" }), stop, RAFT_STEP_INPUT);
+    const [opening, none] = applyEvent(leader({ phase: "opening" }), stop);
     expect(summariseRaftActions(none)).toEqual([]);
-    const [quiescing, actions] = step(opening, { type: "opened", term: 7 }, RAFT_STEP_INPUT);
+    const [quiescing, actions] = applyEvent(opening, { type: "opened", term: 7 });
     expect(summariseRaftActions(actions).slice(-2)).toEqual(["closeGate", "verb quiesce"]);
     expect(quiescing.role).toMatchObject({ phase: "quiescing" });
   });
 
   test("no member becomes a candidate until the cluster is started again", () => {
-    const [stopped] = step(sampleRaftState(), stop, RAFT_STEP_INPUT);
-    const [, silent] = step(
-      { ...stopped, deadlines: { election: SAMPLE_NOW_MS } },
-      { type: "timer" },
-      RAFT_STEP_INPUT,
-    );
+    const [stopped] = applyEvent(sampleRaftState(), stop);
+    const [, silent] = applyEvent({ ...stopped, deadlines: { election: SAMPLE_NOW_MS } }, { type: "timer" });
     expect(summariseRaftActions(silent)).toEqual([]);
-    const [started] = step(stopped, { ...stop, stopped: false }, RAFT_STEP_INPUT);
-    const [, stands] = step(
-      { ...started, deadlines: { election: SAMPLE_NOW_MS } },
-      { type: "timer" },
-      RAFT_STEP_INPUT,
-    );
+    const [started] = applyEvent(stopped, { ...stop, stopped: false });
+    const [, stands] = applyEvent({ ...started, deadlines: { election: SAMPLE_NOW_MS } }, { type: "timer" });
     expect(summariseRaftActions(stands)).toEqual(["verb readReceived"]);
   });
 });
@@ -491,11 +442,7 @@ test.each([
   "with $voters.length voters, a previous primary delays following only if others can acknowledge",
   ({ voters, waitsForRerouting }) => {
     const former = sampleRaftState({ durable: { tail: true, config: { ...THREE_VOTER_CONFIG, voters } } });
-    const [, actions] = step(
-      former,
-      { type: "message", message: sampleHeartbeat({ config: { ...THREE_VOTER_CONFIG, voters } }) },
-      RAFT_STEP_INPUT,
-    );
+    const [, actions] = receiveHeartbeat(former, { config: { ...THREE_VOTER_CONFIG, voters } });
     const [follow] = actions.flatMap((action) =>
       action.do === "mysqld" && action.mysqldAction.name === "follow" ? [action.mysqldAction] : [],
     );

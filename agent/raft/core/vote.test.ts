@@ -9,7 +9,6 @@ import {
   MEMBER_C,
   sampleCandidateRole,
   sampleFollowerRole,
-  RAFT_STEP_INPUT,
   sampleLeaderState,
   sampleRaftState,
   listPersistedStates,
@@ -18,8 +17,8 @@ import {
   sampleVoteRequest,
   summariseRaftActions,
 } from "../../../test/samples/raft";
-import { step } from "./index";
-import type { RaftEvent, PreVoteReply, RaftState } from "./index";
+import { applyEvent, deliverMessage, summariseStep } from "../../../test/samples/raftSteps";
+import { step, type RaftEvent, type PreVoteReply, type RaftState } from "./index";
 
 const message = (m: Extract<RaftEvent, { type: "message" }>["message"]): RaftEvent => ({
   type: "message",
@@ -28,8 +27,8 @@ const message = (m: Extract<RaftEvent, { type: "message" }>["message"]): RaftEve
 const stopped = (received: string, term = 8): RaftEvent => ({ type: "receiverStopped", term, received });
 /** Runs the two steps of a vote: the request, then the result of stopReceiver. */
 function runVote(state: RaftState, request = sampleVoteRequest(), received = `${RAFT_CLUSTER_ID}:1-7`) {
-  const [waiting, first] = step(state, message(request), RAFT_STEP_INPUT);
-  const [after, second] = step(waiting, stopped(received, request.term), RAFT_STEP_INPUT);
+  const [waiting, first] = deliverMessage(state, request);
+  const [after, second] = applyEvent(waiting, stopped(received, request.term));
   return { first, second, after };
 }
 
@@ -47,7 +46,7 @@ describe("voting", () => {
       durable: { term: 8 },
       state: { role: { ...sampleFollowerRole(MEMBER_B), lastReplyAt: SAMPLE_NOW_MS - 10_000 } },
     });
-    const [after, actions] = step(late, message(sampleVoteRequest()), RAFT_STEP_INPUT);
+    const [after, actions] = deliverMessage(late, sampleVoteRequest());
     expect(summariseRaftActions(actions)).toEqual([`send voteReply ${MEMBER_B}`]);
     expect(listSentMessages(actions)).toMatchObject([{ granted: false }]);
     expect(after.role).toMatchObject({ leader: MEMBER_B, followStatus: "done" });
@@ -88,63 +87,57 @@ describe("voting", () => {
 
   test("I4: a repeated request gets the same reply, and another candidate is rejected", () => {
     const voted = sampleRaftState({ durable: { term: 8, vote: MEMBER_B } });
-    expect(listSentMessages(step(voted, message(sampleVoteRequest()), RAFT_STEP_INPUT)[1])).toMatchObject([
+    expect(listSentMessages(deliverMessage(voted, sampleVoteRequest())[1])).toMatchObject([
       { granted: true },
     ]);
-    expect(
-      listSentMessages(step(voted, message(sampleVoteRequest({ from: MEMBER_C })), RAFT_STEP_INPUT)[1]),
-    ).toMatchObject([{ granted: false }]);
+    expect(listSentMessages(deliverMessage(voted, sampleVoteRequest({ from: MEMBER_C }))[1])).toMatchObject([
+      { granted: false },
+    ]);
   });
 
   test("I7: while the leader is alive, a request is ignored together with its term", () => {
     const state = sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B) } });
-    expect(step(state, message(sampleVoteRequest({ from: MEMBER_C })), RAFT_STEP_INPUT)).toEqual([state, []]);
+    expect(deliverMessage(state, sampleVoteRequest({ from: MEMBER_C }))).toEqual([state, []]);
   });
 
   test("a transfer started by the current leader releases the voter from its promise", () => {
     const state = sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B) } });
     expect(
-      summariseRaftActions(
-        step(state, message(sampleVoteRequest({ from: MEMBER_C, transfer: 7 })), RAFT_STEP_INPUT)[1],
-      ),
+      summariseStep(deliverMessage(state, sampleVoteRequest({ from: MEMBER_C, transfer: 7 }))),
     ).toContain("verb stopReceiver");
-    expect(
-      step(state, message(sampleVoteRequest({ from: MEMBER_C, transfer: 6 })), RAFT_STEP_INPUT)[1],
-    ).toEqual([]);
+    expect(deliverMessage(state, sampleVoteRequest({ from: MEMBER_C, transfer: 6 }))[1]).toEqual([]);
   });
 
   test("an agent that has just started ignores requests, because an earlier promise may still apply", () => {
     const state = sampleRaftState({ state: { startedAt: SAMPLE_NOW_MS - 100 } });
-    expect(step(state, message(sampleVoteRequest()), RAFT_STEP_INPUT)[1]).toEqual([]);
+    expect(deliverMessage(state, sampleVoteRequest())[1]).toEqual([]);
   });
 
   test("I2: fencing of a writable mysqld is confirmed before its set is read", () => {
     const deposed = sampleLeaderState({ leaseUntil: SAMPLE_NOW_MS - 1 });
-    const [fencing, first] = step(deposed, message(sampleVoteRequest()), RAFT_STEP_INPUT);
+    const [fencing, first] = deliverMessage(deposed, sampleVoteRequest());
     expect(summariseRaftActions(first)).toEqual(["closeGate", "verb fence", "tell Fenced", "persist"]);
-    const [stopping, second] = step(fencing, { type: "fenced", term: 8, killed: false }, RAFT_STEP_INPUT);
+    const [stopping, second] = applyEvent(fencing, { type: "fenced", term: 8, killed: false });
     expect(summariseRaftActions(second)).toEqual(["watchdog off", "verb stopReceiver"]);
-    expect(
-      listSentMessages(step(stopping, stopped(`${RAFT_CLUSTER_ID}:1-7`), RAFT_STEP_INPUT)[1]),
-    ).toMatchObject([{ granted: true }]);
+    expect(listSentMessages(applyEvent(stopping, stopped(`${RAFT_CLUSTER_ID}:1-7`))[1])).toMatchObject([
+      { granted: true },
+    ]);
   });
 
   test("the voter does not reply if fencing had to kill mysqld", () => {
-    const [fencing] = step(
+    const [fencing] = deliverMessage(
       sampleLeaderState({ leaseUntil: SAMPLE_NOW_MS - 1 }),
-      message(sampleVoteRequest()),
-      RAFT_STEP_INPUT,
+      sampleVoteRequest(),
     );
-    const [after, actions] = step(fencing, { type: "fenced", term: 8, killed: true }, RAFT_STEP_INPUT);
+    const [after, actions] = applyEvent(fencing, { type: "fenced", term: 8, killed: true });
     expect(listSentMessages(actions)).toEqual([]);
     expect(after).toMatchObject({ pendingVote: undefined, mysqld: "down" });
   });
 
   test("a member whose mysqld is down adopts the term but does not reply", () => {
-    const [after, actions] = step(
+    const [after, actions] = deliverMessage(
       sampleRaftState({ state: { mysqld: "down" } }),
-      message(sampleVoteRequest()),
-      RAFT_STEP_INPUT,
+      sampleVoteRequest(),
     );
     expect(summariseRaftActions(actions)).not.toContain(`send voteReply ${MEMBER_B}`);
     expect(after.durable.term).toBe(8);
@@ -165,7 +158,7 @@ describe("voting", () => {
   test("an abstaining member that is waiting for a clone votes without a running mysqld", () => {
     const durable = { abstain: true, cloning: true, receivedTerm: 6 };
     const state = sampleRaftState({ durable, state: { mysqld: "down" } });
-    const [after, actions] = step(state, message(sampleVoteRequest({ won: 6 })), RAFT_STEP_INPUT);
+    const [after, actions] = deliverMessage(state, sampleVoteRequest({ won: 6 }));
     expect(listSentMessages(actions)).toMatchObject([{ granted: true }]);
     expect(after.durable.vote).toBe(MEMBER_B);
   });
@@ -176,18 +169,17 @@ describe("voting", () => {
       received: `${RAFT_CLUSTER_ID}:1-7`,
       serverUuid: SERVER_UUID_A,
     };
-    const [waiting, first] = step(
+    const [waiting, first] = deliverMessage(
       sampleRaftState({ state: { mysqld: "starting" } }),
-      message(sampleVoteRequest()),
-      RAFT_STEP_INPUT,
+      sampleVoteRequest(),
     );
     expect(summariseRaftActions(first)).toEqual(["persist"]);
-    const [stopping, second] = step(waiting, ready, RAFT_STEP_INPUT);
+    const [stopping, second] = applyEvent(waiting, ready);
     expect(listSentMessages(second)).toEqual([]);
     expect(summariseRaftActions(second)).toContain("verb stopReceiver");
-    expect(
-      listSentMessages(step(stopping, stopped(`${RAFT_CLUSTER_ID}:1-7`), RAFT_STEP_INPUT)[1]),
-    ).toMatchObject([{ granted: true }]);
+    expect(listSentMessages(applyEvent(stopping, stopped(`${RAFT_CLUSTER_ID}:1-7`))[1])).toMatchObject([
+      { granted: true },
+    ]);
   });
 
   test("a candidate with an older configuration is rejected", () => {
@@ -198,7 +190,7 @@ describe("voting", () => {
 
   test("a request from an unknown member is ignored", () => {
     const state = sampleRaftState();
-    expect(step(state, message(sampleVoteRequest({ from: "x-9.z" })), RAFT_STEP_INPUT)).toEqual([state, []]);
+    expect(deliverMessage(state, sampleVoteRequest({ from: "x-9.z" }))).toEqual([state, []]);
   });
 });
 
@@ -208,9 +200,9 @@ describe("a pre-vote", () => {
   const read = (received: string): RaftEvent => ({ type: "receivedRead", term: 7, received });
 
   test("changes no term and stops nothing", () => {
-    const [waiting, first] = step(sampleRaftState(), ask(), RAFT_STEP_INPUT);
+    const [waiting, first] = applyEvent(sampleRaftState(), ask());
     expect(summariseRaftActions(first)).toEqual(["verb readReceived"]);
-    const [after, second] = step(waiting, read(`${RAFT_CLUSTER_ID}:1-7`), RAFT_STEP_INPUT);
+    const [after, second] = applyEvent(waiting, read(`${RAFT_CLUSTER_ID}:1-7`));
     expect(listSentMessages(second)).toMatchObject([
       { type: "preVoteReply", granted: true, term: 7, askedTerm: 8 },
     ]);
@@ -219,26 +211,21 @@ describe("a pre-vote", () => {
   });
 
   test("with an older configuration is rejected, and the candidate adopts the newer one from the reply", () => {
-    const [waiting] = step(
-      sampleRaftState(),
-      message({ ...sampleVoteRequest({ configTerm: 0 }), type: "preVote" }),
-      RAFT_STEP_INPUT,
-    );
-    const [, actions] = step(waiting, read(`${RAFT_CLUSTER_ID}:1-7`), RAFT_STEP_INPUT);
+    const [waiting] = deliverMessage(sampleRaftState(), {
+      ...sampleVoteRequest({ configTerm: 0 }),
+      type: "preVote",
+    });
+    const [, actions] = applyEvent(waiting, read(`${RAFT_CLUSTER_ID}:1-7`));
     const { config } = sampleRaftState().durable;
     expect(listSentMessages(actions)).toMatchObject([{ granted: false, config }]);
     const older = sampleRaftState({ durable: { config: config && { ...config, term: 0 } } });
     const reply = { ...(listSentMessages(actions)[0] as PreVoteReply), from: MEMBER_B };
-    expect(step(older, message(reply), RAFT_STEP_INPUT)[0].durable.config).toEqual(config);
+    expect(deliverMessage(older, reply)[0].durable.config).toEqual(config);
   });
 
   test("is rejected by a member with more transactions, which then starts its own election", () => {
-    const [waiting] = step(sampleRaftState(), ask(), RAFT_STEP_INPUT);
-    const [after, actions] = step(
-      waiting,
-      read(`${RAFT_CLUSTER_ID}:1-7,${SERVER_UUID_A}:1`),
-      RAFT_STEP_INPUT,
-    );
+    const [waiting] = applyEvent(sampleRaftState(), ask());
+    const [after, actions] = applyEvent(waiting, read(`${RAFT_CLUSTER_ID}:1-7,${SERVER_UUID_A}:1`));
     expect(listSentMessages(actions)).toMatchObject([{ granted: false }]);
     expect(after.deadlines.election).toBeLessThan(SAMPLE_NOW_MS + 20);
   });
@@ -270,16 +257,16 @@ describe("a pre-vote", () => {
     const state = sampleRaftState({
       state: { role: sampleCandidateRole({ role: "preCandidate", term: 8, logSummary }) },
     });
-    const [waiting] = step(state, ask(MEMBER_B), RAFT_STEP_INPUT);
-    expect(listSentMessages(step(waiting, read(logSummary.received), RAFT_STEP_INPUT)[1])).toMatchObject([
+    const [waiting] = applyEvent(state, ask(MEMBER_B));
+    expect(listSentMessages(applyEvent(waiting, read(logSummary.received))[1])).toMatchObject([
       { granted: false },
     ]);
     const other = sampleRaftState({
       durable: { memberId: MEMBER_B },
       state: { role: sampleCandidateRole({ role: "preCandidate", term: 8, logSummary, votes: [MEMBER_B] }) },
     });
-    const [yielding] = step(other, ask(MEMBER_A), RAFT_STEP_INPUT);
-    const [after, actions] = step(yielding, read(logSummary.received), RAFT_STEP_INPUT);
+    const [yielding] = applyEvent(other, ask(MEMBER_A));
+    const [after, actions] = applyEvent(yielding, read(logSummary.received));
     expect(listSentMessages(actions)).toMatchObject([{ granted: true }]);
     expect(after.role.role).toBe("follower");
   });

@@ -15,9 +15,9 @@ import {
   listSentMessages,
   SAMPLE_RAFT_TUNING,
 } from "../../../test/samples/raft";
+import { applyEvent, deliverMessage } from "../../../test/samples/raftSteps";
 import { getElectionTimeoutMultiplier, recordHeartbeatArrival } from "./votePromise";
-import { step } from "./index";
-import type { HeartbeatHistory, LeaderRole, RaftState, RaftStepResult } from "./index";
+import { step, type HeartbeatHistory, type LeaderRole, type RaftState, type RaftStepResult } from "./index";
 
 const { electionMinMs, leaseMs } = SAMPLE_RAFT_TUNING;
 const fenceMs = electionMinMs - leaseMs;
@@ -125,11 +125,7 @@ describe("a follower's promise", () => {
 
   test("has the maximum length only while the leader cannot be replaced", () => {
     const needed = sampleHeartbeat({ from: MEMBER_B, needed: true });
-    const first = step(
-      sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B) } }),
-      { type: "message", message: needed },
-      RAFT_STEP_INPUT,
-    );
+    const first = deliverMessage(sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B) } }), needed);
     expect(listPersistedStates(first[1]).at(-1)).toMatchObject({ patienceMs: 4 * electionMinMs });
     const next = step(
       first[0],
@@ -161,7 +157,7 @@ describe("a follower's promise", () => {
 describe("the leader's lease", () => {
   const lease = (state: RaftState, ...replies: Parameters<typeof sampleHeartbeatReply>[]): number => {
     const after = replies.reduce(
-      (current, reply) => step(current, sampleHeartbeatReply(...reply), RAFT_STEP_INPUT)[0],
+      (current, reply) => applyEvent(current, sampleHeartbeatReply(...reply))[0],
       state,
     );
     return (after.role as LeaderRole).leaseUntil;
