@@ -5,9 +5,9 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { connectPublishTarget } from "../../../test/samples/publishTargets";
 import { createTestCa, type TestCertificateAuthority } from "../../../test/kit/certificates";
 import type { EndpointPublishTarget } from "./target";
-import { createKubePublishTarget } from "./kubeTarget";
 
 let directory: string;
 let server: https.Server;
@@ -32,17 +32,7 @@ beforeEach(async () => {
     response.writeHead(headers.authorization === `Bearer ${token}` ? 404 : 401).end("{}");
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  target = await createKubePublishTarget({
-    cluster: "shop",
-    namespace: "retail",
-    pod: "shop-0-0",
-    podIp: "10.0.0.1",
-    instance: "shop-0",
-    host: "127.0.0.1",
-    port: (server.address() as AddressInfo).port,
-    serviceAccountDirectory: directory,
-    timeoutMs: 5_000,
-  });
+  target = await connectPublishTarget((server.address() as AddressInfo).port, directory, 5_000);
   expect(await read()).toBeUndefined();
 });
 afterEach(async () => {

@@ -1,14 +1,14 @@
 /** A dual-stack Service has one slice per IP family, and both route to the same pods. */
-import { rm } from "node:fs/promises";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { startPublishTarget } from "../../../test/samples/publishTargets";
 import type { ClusterIntent } from "../../../api/wire/intent";
-import { startFakeApiServer, type FakeApiServer } from "../../../test/samples/apiServer";
+import type { FakeApiServer } from "../../../test/samples/apiServer";
 import { sampleLeaderRole, samplePeerState } from "../../../test/samples/raft";
 import { createFakeRaftTopology } from "../../../test/samples/topology";
 import { silentLog } from "../../runtime/log";
 import { createDurableRaftState, createInitialRaftState, computeElectionTuning } from "../../raft/core";
 import type { RaftState } from "../../raft/core/types";
-import { createKubePublishTarget, createEndpointPublisher, type EndpointPublisher } from ".";
+import { createEndpointPublisher, type EndpointPublisher } from ".";
 import { buildEndpointSlice } from "./endpointSlice";
 import { DualStackAddressCache } from "./dualStack";
 import type { EndpointPublishTarget } from "./target";
@@ -58,21 +58,13 @@ test("a pod whose addresses cannot be read delays the others for only one reques
 });
 
 let api: FakeApiServer;
-let directory: string;
 let target: EndpointPublishTarget;
 let publisher: EndpointPublisher | undefined;
 
 beforeEach(async () => {
-  ({ api, directory } = await startFakeApiServer("second"));
-  const where = { host: "127.0.0.1", port: api.port, serviceAccountDirectory: directory, timeoutMs: 1_000 };
-  target = await createKubePublishTarget({ ...context, pod: self.pod, instance: self.instance, ...where });
+  ({ api, target } = await startPublishTarget(1_000));
 });
-afterEach(async () => {
-  publisher?.close();
-  target.close();
-  await api.close();
-  await rm(directory, { recursive: true });
-});
+afterEach(() => publisher?.close());
 
 const getAddresses = (slice: string): string[] | undefined =>
   api.slices.get(slice)?.endpoints.flatMap(({ addresses }) => addresses);

@@ -1,12 +1,12 @@
 /** An EndpointSlice with the cluster's name but another owner is never overwritten, and is reported once. */
 import { afterEach, expect, test, vi } from "vitest";
+import { createFakePublishTarget } from "../../../test/samples/publishTargets";
 import type { ClusterIntent } from "../../../api/wire/intent";
 import type { PublishEndpointsRequest } from "../../../api/wire/publish";
 import { sampleLeaderState } from "../../../test/samples/raft";
 import { createFakeRaftTopology } from "../../../test/samples/topology";
-import type { AgentLogger } from "../../runtime/log";
+import { silentLog, type AgentLogger } from "../../runtime/log";
 import type { KubernetesEventText } from "../../topology/dependencies";
-import type { EndpointPublishTarget } from "./target";
 import type { StoredEndpointSlice } from "./conditionalWrite";
 import { createEndpointPublisher } from "./publisher";
 import { buildEndpointSlice, parseEndpointSlice } from "./endpointSlice";
@@ -86,27 +86,15 @@ test("leaves a foreign slice unchanged, reports it once and publishes as soon as
   const written: PublishEndpointsRequest[] = [];
   const events: KubernetesEventText[] = [];
   const logged: object[] = [];
-  const target: EndpointPublishTarget = {
-    proxySyncMs: 0,
-    routingDelayMs: 0,
-    slices: {
-      read: (service) => Promise.resolve(service === "primary" ? stored : undefined),
-      write(request) {
-        written.push(request);
-        return Promise.resolve((stored = { term: request.term, version: "2", ips: [self.ip] }));
-      },
+  const target = createFakePublishTarget({
+    read: (service) => Promise.resolve(service === "primary" ? stored : undefined),
+    write(request) {
+      written.push(request);
+      return Promise.resolve((stored = { term: request.term, version: "2", ips: [self.ip] }));
     },
-    setRole: () => Promise.resolve(),
-    recordEvent: (event) => Promise.resolve(void events.push(event)),
-    close: () => undefined,
-  };
-  const quiet = (): void => undefined;
-  const log: AgentLogger = {
-    debug: quiet,
-    info: quiet,
-    error: quiet,
-    warn: (fields) => void logged.push(fields),
-  };
+  });
+  target.recordEvent = (event) => Promise.resolve(void events.push(event));
+  const log: AgentLogger = { ...silentLog, warn: (fields) => void logged.push(fields) };
   const state = sampleLeaderState();
   const publisher = createEndpointPublisher({
     self,

@@ -2,13 +2,12 @@
  * A slice must be created with its owner reference, because adding or changing one later requires permission
  * to delete the slice.
  */
-import { rm } from "node:fs/promises";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
+import { startPublishTarget } from "../../../test/samples/publishTargets";
 import type { PublishEndpointsRequest } from "../../../api/wire/publish";
-import { startFakeApiServer, type FakeApiServer } from "../../../test/samples/apiServer";
+import type { FakeApiServer } from "../../../test/samples/apiServer";
 import type { EndpointPublishTarget } from "./target";
 import { ConditionalSliceWriter } from "./conditionalWrite";
-import { createKubePublishTarget } from "./kubeTarget";
 
 const endpoints = [{ instance: "shop-0", pod: "shop-0-0", ip: "10.0.0.1" }];
 const request = (term: number): PublishEndpointsRequest => ({
@@ -19,29 +18,12 @@ const request = (term: number): PublishEndpointsRequest => ({
 });
 
 let api: FakeApiServer;
-let directory: string;
 let target: EndpointPublishTarget;
 let writer: ConditionalSliceWriter;
 
 beforeEach(async () => {
-  ({ api, directory } = await startFakeApiServer("owners"));
-  target = await createKubePublishTarget({
-    cluster: "shop",
-    namespace: "retail",
-    pod: "shop-0-0",
-    podIp: "10.0.0.1",
-    instance: "shop-0",
-    host: "127.0.0.1",
-    port: api.port,
-    serviceAccountDirectory: directory,
-    timeoutMs: 5_000,
-  });
+  ({ api, target } = await startPublishTarget(5_000));
   writer = new ConditionalSliceWriter(target.slices);
-});
-afterEach(async () => {
-  target.close();
-  await api.close();
-  await rm(directory, { recursive: true });
 });
 
 const stored = () => api.slices.get("shop-primary")?.metadata["ownerReferences"];

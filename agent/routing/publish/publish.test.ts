@@ -1,10 +1,11 @@
-import { readFile, rm } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import * as path from "node:path";
 import type { V1Endpoint } from "@kubernetes/client-node";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { startPublishTarget } from "../../../test/samples/publishTargets";
 import type { ClusterIntent } from "../../../api/wire/intent";
 import type { PublishEndpointsRequest } from "../../../api/wire/publish";
-import { startFakeApiServer, type FakeApiServer } from "../../../test/samples/apiServer";
+import type { FakeApiServer } from "../../../test/samples/apiServer";
 import { sampleLeaderRole as sampleLeader, samplePeerState as samplePeer } from "../../../test/samples/raft";
 import { createFakeRaftTopology } from "../../../test/samples/topology";
 import type { AgentLogger } from "../../runtime/log";
@@ -14,7 +15,6 @@ import type { EndpointPublishTarget } from "./target";
 import { ConditionalSliceWriter, type EndpointPublishOutcome } from "./conditionalWrite";
 import {
   createFilePublishTarget,
-  createKubePublishTarget,
   createEndpointPublisher,
   readEndpointSliceFile,
   type EndpointPublisher,
@@ -57,24 +57,10 @@ let target: EndpointPublishTarget;
 const publishers: EndpointPublisher[] = [];
 
 beforeEach(async () => {
-  ({ api, directory } = await startFakeApiServer("publish"));
-  target = await createKubePublishTarget({
-    cluster: "shop",
-    namespace: "retail",
-    pod: "shop-0-0",
-    podIp: self.ip,
-    instance: "shop-0",
-    host: "127.0.0.1",
-    port: api.port,
-    serviceAccountDirectory: directory,
-    timeoutMs: 1_000,
-  });
+  ({ api, directory, target } = await startPublishTarget(1_000));
 });
-afterEach(async () => {
+afterEach(() => {
   for (const publisher of publishers.splice(0)) publisher.close();
-  target.close();
-  await api.close();
-  await rm(directory, { recursive: true });
 });
 
 describe("conditional EndpointSlice writes", () => {

@@ -2,12 +2,12 @@
  * The leader repairs its slices after they are deleted or changed, or after etcd is restored from a backup.
  */
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { createFakePublishTarget } from "../../../test/samples/publishTargets";
 import type { ClusterIntent } from "../../../api/wire/intent";
 import type { PublishEndpointsRequest } from "../../../api/wire/publish";
 import { MEMBER_A, MEMBER_B, sampleLeaderState, samplePeerState } from "../../../test/samples/raft";
 import { createFakeRaftTopology } from "../../../test/samples/topology";
 import { silentLog } from "../../runtime/log";
-import type { EndpointPublishTarget } from "./target";
 import type { StoredEndpointSlice } from "./conditionalWrite";
 import { createEndpointPublisher, type EndpointPublisher } from "./publisher";
 
@@ -31,28 +31,16 @@ let follow: () => void;
 beforeEach(async () => {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "performance"] });
   [stored, written, reports, desiredMembers] = [new Map(), [], [], members];
-  const target: EndpointPublishTarget = {
-    proxySyncMs: 0,
-    routingDelayMs: 0,
-    slices: {
-      read: (service) => Promise.resolve(stored.get(service)),
-      write(request: PublishEndpointsRequest) {
-        written.push(request.service);
-        const { term, endpoints, clusterId } = request;
-        const slice = {
-          term,
-          clusterId,
-          version: String(written.length),
-          ips: endpoints.map(({ ip }) => ip),
-        };
-        stored.set(request.service, slice);
-        return Promise.resolve(slice);
-      },
+  const target = createFakePublishTarget({
+    read: (service) => Promise.resolve(stored.get(service)),
+    write(request: PublishEndpointsRequest) {
+      written.push(request.service);
+      const { term, endpoints, clusterId } = request;
+      const slice = { term, clusterId, version: String(written.length), ips: endpoints.map(({ ip }) => ip) };
+      stored.set(request.service, slice);
+      return Promise.resolve(slice);
     },
-    setRole: () => Promise.resolve(),
-    recordEvent: () => Promise.resolve(),
-    close: () => undefined,
-  };
+  });
   const state = sampleLeaderState({
     peers: Object.fromEntries(
       [MEMBER_A, MEMBER_B, "x-eu-0.e"].map((id, n) => {

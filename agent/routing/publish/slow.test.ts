@@ -1,46 +1,29 @@
 /**
  * Publishing when the API server is slow or unreachable from the leader. Every second of delay is downtime.
  */
-import { rm } from "node:fs/promises";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { startPublishTarget } from "../../../test/samples/publishTargets";
 import type { ClusterIntent } from "../../../api/wire/intent";
 import type { PublishEndpointsRequest } from "../../../api/wire/publish";
-import { startFakeApiServer, type FakeApiServer } from "../../../test/samples/apiServer";
+import type { FakeApiServer } from "../../../test/samples/apiServer";
 import { sampleLeaderState } from "../../../test/samples/raft";
 import { createFakeRaftTopology } from "../../../test/samples/topology";
 import { silentLog } from "../../runtime/log";
 import type { EndpointPublishTarget } from "./target";
 import { ConditionalSliceWriter, type EndpointPublishOutcome } from "./conditionalWrite";
-import { createKubePublishTarget, createEndpointPublisher, type EndpointPublisher } from ".";
+import { createEndpointPublisher, type EndpointPublisher } from ".";
 
 const self = { instance: "shop-0", pod: "shop-0-0", ip: "10.0.0.1" };
 const TIMEOUT_MS = 250;
 
-let directory: string;
 let api: FakeApiServer;
 let target: EndpointPublishTarget;
 let publisher: EndpointPublisher | undefined;
 
 beforeEach(async () => {
-  ({ api, directory } = await startFakeApiServer("publish"));
-  target = await createKubePublishTarget({
-    cluster: "shop",
-    namespace: "retail",
-    pod: self.pod,
-    podIp: self.ip,
-    instance: self.instance,
-    host: "127.0.0.1",
-    port: api.port,
-    serviceAccountDirectory: directory,
-    timeoutMs: TIMEOUT_MS,
-  });
+  ({ api, target } = await startPublishTarget(TIMEOUT_MS));
 });
-afterEach(async () => {
-  publisher?.close();
-  target.close();
-  await api.close();
-  await rm(directory, { recursive: true });
-});
+afterEach(() => publisher?.close());
 
 test("raises the timeout for a slow API server until the slice is written", async () => {
   api.delayMs = 3 * TIMEOUT_MS;

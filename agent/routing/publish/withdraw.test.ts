@@ -1,11 +1,11 @@
 /** How a leader withdraws from its Services, and how it reports that it cannot publish them. */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { createFakePublishTarget } from "../../../test/samples/publishTargets";
 import type { ClusterIntent } from "../../../api/wire/intent";
 import type { PublishEndpointsRequest } from "../../../api/wire/publish";
 import { sampleLeaderState, samplePeerState, MEMBER_A, MEMBER_B } from "../../../test/samples/raft";
 import { createFakeRaftTopology } from "../../../test/samples/topology";
 import { silentLog } from "../../runtime/log";
-import type { EndpointPublishTarget } from "./target";
 import type { StoredEndpointSlice } from "./conditionalWrite";
 import { createEndpointPublisher, type EndpointPublisher } from "./publisher";
 
@@ -23,29 +23,22 @@ const { term } = state.durable;
 beforeEach(() => {
   [stored, writeError] = [new Map(), undefined];
   let version = 0;
-  const target: EndpointPublishTarget = {
-    proxySyncMs: 0,
-    routingDelayMs: 0,
-    slices: {
-      read: (service) => Promise.resolve(stored.get(service)),
-      write(request: PublishEndpointsRequest, before) {
-        if (writeError !== undefined) return Promise.reject(new Error(writeError));
-        if (stored.get(request.service)?.version !== before) return Promise.resolve("conflict" as const);
-        const ips = request.endpoints.map(({ ip }) => ip);
-        const slice = {
-          term: request.term,
-          clusterId: request.clusterId,
-          version: String((version += 1)),
-          ips,
-        };
-        stored.set(request.service, slice);
-        return Promise.resolve(slice);
-      },
+  const target = createFakePublishTarget({
+    read: (service) => Promise.resolve(stored.get(service)),
+    write(request: PublishEndpointsRequest, before) {
+      if (writeError !== undefined) return Promise.reject(new Error(writeError));
+      if (stored.get(request.service)?.version !== before) return Promise.resolve("conflict" as const);
+      const ips = request.endpoints.map(({ ip }) => ip);
+      const slice = {
+        term: request.term,
+        clusterId: request.clusterId,
+        version: String((version += 1)),
+        ips,
+      };
+      stored.set(request.service, slice);
+      return Promise.resolve(slice);
     },
-    setRole: () => Promise.resolve(),
-    recordEvent: () => Promise.resolve(),
-    close: () => undefined,
-  };
+  });
   const now = (): number => performance.now();
   publisher = createEndpointPublisher({
     self,
