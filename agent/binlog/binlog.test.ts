@@ -2,10 +2,10 @@
  * These tests read files written by mysqld 9.7.4 (testdata/), and synthetic files for cases that a server
  * cannot produce on demand.
  */
-import { copyFile, mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { copyFile, readdir, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
+import { createTemporaryDirectory } from "../../test/kit/temporaryDirectory";
 import { parseGtidSet } from "../../api/mysql/gtid";
 import {
   buildSampleBinlog,
@@ -23,8 +23,7 @@ const SERVER = "03e720b1-e5ba-11f1-ab5e-02fc00000001";
 const getFixturePath = (number: number): string => join(__dirname, "testdata", `tagged.00000${number}`);
 
 let directory: string;
-beforeEach(async () => void (directory = await mkdtemp(join(tmpdir(), "binlog-"))));
-afterEach(() => rm(directory, { recursive: true }));
+beforeEach(() => void (directory = createTemporaryDirectory()));
 
 async function readTransactions(path: string): Promise<BinlogTransaction[]> {
   const all: BinlogTransaction[] = [];

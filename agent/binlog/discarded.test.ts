@@ -1,8 +1,8 @@
 /** Discarded transactions are located in a member's logs, saved within size limits, and reported. */
-import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test } from "vitest";
+import { createTemporaryDirectory } from "../../test/kit/temporaryDirectory";
 import { formatGtidSet, parseGtidSet } from "../../api/mysql/gtid";
 import {
   buildSampleBinlog,
@@ -17,8 +17,7 @@ const A = "aaaaaaaa-0000-0000-0000-000000000001";
 const B = "bbbbbbbb-0000-0000-0000-000000000002";
 
 let directory: string;
-beforeEach(async () => void (directory = await mkdtemp(join(tmpdir(), "keep-"))));
-afterEach(() => rm(directory, { recursive: true }));
+beforeEach(() => void (directory = createTemporaryDirectory()));
 
 const logs = (...files: (SampleBinlogSpec | Buffer)[]): Promise<string> =>
   writeSampleBinlogs(directory, files);

@@ -2,10 +2,10 @@
  * An encrypted log written by mysqld 9.7.4 (testdata/) is scanned, truncated and copied without writing
  * plaintext.
  */
-import { copyFile, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { copyFile, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
+import { createTemporaryDirectory } from "../../test/kit/temporaryDirectory";
 import { BINLOG_MAGIC } from "../../api/mysql/binlog";
 import { parseGtidSet } from "../../api/mysql/gtid";
 import { streamDecryptedLog } from "./copyRanges";
@@ -25,12 +25,11 @@ let directory: string;
 let index: string;
 let file: string;
 beforeEach(async () => {
-  directory = await mkdtemp(join(tmpdir(), "encrypted-"));
+  directory = createTemporaryDirectory();
   [index, file] = [join(directory, "binlog.index"), join(directory, "binlog.000001")];
   await copyFile(join(__dirname, "testdata/encrypted.000001"), file);
   await writeFile(index, "./binlog.000001\n");
 });
-afterEach(() => rm(directory, { recursive: true }));
 
 async function readDecrypted(path: string): Promise<Buffer> {
   const chunks: Buffer[] = [];

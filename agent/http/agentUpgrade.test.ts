@@ -2,10 +2,9 @@
  * The agent of a sole voter is upgraded while mysqld stays writable. The watchdog (I7) is disarmed last, and
  * only if the agent exits.
  */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { beforeEach, expect, test, vi } from "vitest";
+import { createTemporaryDirectory } from "../../test/kit/temporaryDirectory";
 import { MEMBER_A, MEMBER_B, THREE_VOTER_CONFIG, sampleLeaderState } from "../../test/samples/raft";
 import { createFakeRaftTopology } from "../../test/samples/topology";
 import type { AgentLogger } from "../runtime/log";
@@ -19,8 +18,7 @@ const withVoters = (voters: string[]): RaftState =>
   sampleLeaderState({ peers: {} }, { durable: { config: { ...THREE_VOTER_CONFIG, voters, k: 0 } } });
 
 let directory: string;
-beforeEach(async () => void (directory = await mkdtemp(join(tmpdir(), "renewal-"))));
-afterEach(() => rm(directory, { recursive: true }));
+beforeEach(() => void (directory = createTemporaryDirectory()));
 
 /** Upgrades an agent in `state`. Returns the status of any rejection and the actions taken, in order. */
 async function runUpgrade(state: RaftState, ports: Partial<AgentUpgradeDependencies> = {}) {

@@ -1,8 +1,8 @@
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile, writeFile } from "node:fs/promises";
 import * as path from "node:path";
 import type { Express } from "express";
 import { afterEach, expect, test } from "vitest";
+import { createTemporaryDirectory } from "../../test/kit/temporaryDirectory";
 import { CLUSTER_INTENT_SCHEMA, type ClusterIntent } from "../../api/wire/intent";
 import { parseWireMessage } from "../../api/wire/schema";
 import type { MemberStatus } from "../../api/wire/memberStatus";
@@ -267,37 +267,29 @@ test("reads every field of an intent stored by 0.1.0", async () => {
 });
 
 test("rejects another cluster's intent, names the volume's cluster and still accepts its own intent", async () => {
-  const directory = await mkdtemp(path.join(tmpdir(), "intent-"));
-  try {
-    const store = await openIntentStore(directory, () => intent.clusterId);
-    await store.put(intent);
-    const other = { ...intent, epoch: 2_000, clusterId: "ffffffff-9f5e-4d5e-8a53-0c8a3b7d9f10" };
-    const reason =
-      `the volume belongs to cluster ${intent.clusterId}, not to ${other.clusterId}: ` +
-      "give the MySQLCluster the volume's cluster ID (docs/deletion.md), or delete the volume";
-    expect(await store.put(other)).toEqual({ accepted: false, status: 409, reason });
-    expect([store.current(), store.clusterMismatch()]).toEqual([intent, reason]);
-    expect((await openIntentStore(directory)).current()).toEqual(intent);
-    expect(await store.put({ ...intent, epoch: 3_000, generation: 1 })).toMatchObject({ accepted: true });
-    expect(store.clusterMismatch()).toBeUndefined();
-  } finally {
-    await rm(directory, { recursive: true });
-  }
+  const directory = createTemporaryDirectory();
+  const store = await openIntentStore(directory, () => intent.clusterId);
+  await store.put(intent);
+  const other = { ...intent, epoch: 2_000, clusterId: "ffffffff-9f5e-4d5e-8a53-0c8a3b7d9f10" };
+  const reason =
+    `the volume belongs to cluster ${intent.clusterId}, not to ${other.clusterId}: ` +
+    "give the MySQLCluster the volume's cluster ID (docs/deletion.md), or delete the volume";
+  expect(await store.put(other)).toEqual({ accepted: false, status: 409, reason });
+  expect([store.current(), store.clusterMismatch()]).toEqual([intent, reason]);
+  expect((await openIntentStore(directory)).current()).toEqual(intent);
+  expect(await store.put({ ...intent, epoch: 3_000, generation: 1 })).toMatchObject({ accepted: true });
+  expect(store.clusterMismatch()).toBeUndefined();
 });
 
 test("accepts an intent with the new cluster ID after a quorum recovery", async () => {
-  const directory = await mkdtemp(path.join(tmpdir(), "intent-"));
-  try {
-    const store = await openIntentStore(directory, () => intent.clusterId);
-    const recovered = {
-      ...intent,
-      clusterId: "ffffffff-9f5e-4d5e-8a53-0c8a3b7d9f10",
-      formerClusterIds: [intent.clusterId],
-    };
-    expect(await store.put(recovered)).toMatchObject({ accepted: true, intent: recovered });
-  } finally {
-    await rm(directory, { recursive: true });
-  }
+  const directory = createTemporaryDirectory();
+  const store = await openIntentStore(directory, () => intent.clusterId);
+  const recovered = {
+    ...intent,
+    clusterId: "ffffffff-9f5e-4d5e-8a53-0c8a3b7d9f10",
+    formerClusterIds: [intent.clusterId],
+  };
+  expect(await store.put(recovered)).toMatchObject({ accepted: true, intent: recovered });
 });
 
 test.each([
@@ -341,18 +333,14 @@ test.each([
 });
 
 test("the intent survives an agent restart, and a corrupt intent file is ignored", async () => {
-  const directory = await mkdtemp(path.join(tmpdir(), "intent-"));
-  try {
-    const store = await openIntentStore(directory);
-    expect(store.current()).toBeUndefined();
-    await store.put(intent);
-    expect((await openIntentStore(directory)).current()).toEqual(intent);
-    expect(JSON.parse(await readFile(path.join(directory, "intent.json"), "utf8"))).toEqual(intent);
-    await writeFile(path.join(directory, "intent.json"), "{");
-    expect((await openIntentStore(directory)).current()).toBeUndefined();
-  } finally {
-    await rm(directory, { recursive: true });
-  }
+  const directory = createTemporaryDirectory();
+  const store = await openIntentStore(directory);
+  expect(store.current()).toBeUndefined();
+  await store.put(intent);
+  expect((await openIntentStore(directory)).current()).toEqual(intent);
+  expect(JSON.parse(await readFile(path.join(directory, "intent.json"), "utf8"))).toEqual(intent);
+  await writeFile(path.join(directory, "intent.json"), "{");
+  expect((await openIntentStore(directory)).current()).toBeUndefined();
 });
 
 test("metrics report the role, the lag and the duration of mysqld actions", async () => {

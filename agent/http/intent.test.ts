@@ -1,8 +1,8 @@
 /** An intent must take effect even when the disk is full, because it may be the remedy. */
-import { mkdir, mkdtemp, readFile, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir, readFile, rm } from "node:fs/promises";
 import * as path from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
+import { createTemporaryDirectory } from "../../test/kit/temporaryDirectory";
 import type { ClusterIntent } from "../../api/wire/intent";
 import { createAgentApi, type AgentApiDependencies } from "./api";
 import type { AgentApi } from "./apps";
@@ -28,7 +28,7 @@ let acted: ClusterIntent[];
 let api: AgentApi;
 
 beforeEach(async () => {
-  directory = await mkdtemp(path.join(tmpdir(), "intent-"));
+  directory = createTemporaryDirectory();
   acted = [];
   const intents = await openIntentStore(directory);
   api = createAgentApi({
@@ -36,7 +36,6 @@ beforeEach(async () => {
     onIntent: (each: ClusterIntent) => void acted.push(each),
   } as unknown as AgentApiDependencies);
 });
-afterEach(() => rm(directory, { recursive: true }));
 
 const onDisk = async (): Promise<unknown> =>
   JSON.parse(await readFile(path.join(directory, "intent.json"), "utf8"));

@@ -1,7 +1,7 @@
-import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile } from "node:fs/promises";
 import * as path from "node:path";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test } from "vitest";
+import { createTemporaryDirectory } from "../../test/kit/temporaryDirectory";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { RECOVERY_PLAN_TTL_MS } from "../../api/wire/recovery";
 import {
@@ -31,8 +31,8 @@ describe("recovery from quorum loss", () => {
     return lines.map((line) => JSON.parse(line) as Record<string, unknown>);
   };
 
-  beforeEach(async () => {
-    directory = await mkdtemp(path.join(tmpdir(), "recovery-"));
+  beforeEach(() => {
+    directory = createTemporaryDirectory();
     state = sampleRaftState({ durable: { receivedTerm: 7 } });
     posted = [];
     statuses = {};
@@ -54,7 +54,6 @@ describe("recovery from quorum loss", () => {
       wallClock: () => wallClockMs,
     });
   });
-  afterEach(() => rm(directory, { recursive: true }));
 
   const plan = async (): Promise<{ token: string; clusterId: string; mayBeLost: string }> => {
     const answer = await recovery.handle({ step: "plan" });

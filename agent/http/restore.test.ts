@@ -1,8 +1,8 @@
 /** A member swaps its data only while no member can accept writes, and only for a complete data directory. */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test } from "vitest";
+import { createTemporaryDirectory } from "../../test/kit/temporaryDirectory";
 import { silentLog } from "../runtime/log";
 import { createDurableRaftState, createInitialRaftState } from "../raft/core/state";
 import type { RaftEvent, RaftState } from "../raft/core/types";
@@ -88,7 +88,7 @@ describe("restore request", () => {
   let keep: () => Promise<void>;
   beforeEach(() => {
     keep = () => Promise.resolve();
-    volume = mkdtempSync(join(tmpdir(), "restoring-"));
+    volume = createTemporaryDirectory();
     posted = [];
     const at = (name: string): string => join(volume, name);
     for (const name of ["mysql/ibdata1", "restore/prepared/ibdata1", "restore/prepared.json"]) {
@@ -112,7 +112,6 @@ describe("restore request", () => {
       log: silentLog,
     });
   });
-  afterEach(() => rmSync(volume, { recursive: true }));
 
   test.each([
     [undefined, "the message is not a JSON object"],

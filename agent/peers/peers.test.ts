@@ -1,8 +1,7 @@
-import { mkdtemp, rm } from "node:fs/promises";
 import { createServer, type Server, type Socket } from "node:net";
-import { tmpdir } from "node:os";
 import * as path from "node:path";
 import { afterEach, beforeAll, beforeEach, expect, test, vi } from "vitest";
+import { createTemporaryDirectory } from "../../test/kit/temporaryDirectory";
 import { createTestCa, writeCertificates, type TestCertificateAuthority } from "../../test/kit/certificates";
 import { createAgentApiApp, type AgentApi } from "../http/apps";
 import { createAgentIdentityCheck, listenWithMutualTls, type HttpListener } from "../http/servers";
@@ -56,13 +55,12 @@ beforeAll(async () => {
 });
 
 beforeEach(async () => {
-  directory = await mkdtemp(path.join(tmpdir(), "peers-"));
+  directory = createTemporaryDirectory();
   certificates = await createCertificateSource("agent", [HOST]);
 });
 
 afterEach(async () => {
   await Promise.all(open.splice(0).map((each) => each.close()));
-  await rm(directory, { recursive: true });
 });
 
 async function createCertificateSource(

@@ -1,7 +1,7 @@
-import { mkdtemp, open, readFile, rm, stat, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { open, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
+import { beforeEach, expect, onTestFinished, test } from "vitest";
+import { createTemporaryDirectory } from "../../test/kit/temporaryDirectory";
 import type { DurableRaftState } from "../raft/core/types";
 import {
   formatAgentStateRecord,
@@ -13,8 +13,7 @@ import {
 import { AtomicStateFile } from "./stateFile";
 
 let directory: string;
-beforeEach(async () => void (directory = await mkdtemp(join(tmpdir(), "state-"))));
-afterEach(() => rm(directory, { recursive: true }));
+beforeEach(() => void (directory = createTemporaryDirectory()));
 const path = (): string => join(directory, "state.json");
 
 const voters = [0, 1, 2].map((at) => `${"n".repeat(50)}-${at}.0123abcd`);

@@ -1,7 +1,7 @@
-import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
+import { createTemporaryDirectory } from "../../test/kit/temporaryDirectory";
 import {
   mustVolumeHaveData,
   mayHaveLostUnflushedData,
@@ -13,8 +13,7 @@ import {
 import { openAgentStateStore } from "./store";
 
 let directory: string;
-beforeEach(async () => void (directory = await mkdtemp(join(tmpdir(), "store-"))));
-afterEach(() => rm(directory, { recursive: true }));
+beforeEach(() => void (directory = createTemporaryDirectory()));
 const file = (): string => join(directory, "state.json");
 
 test("an empty volume gets a new member ID and keeps it", async () => {

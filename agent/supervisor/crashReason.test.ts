@@ -1,13 +1,11 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { createTemporaryDirectory } from "../../test/kit/temporaryDirectory";
 import { MysqldCrashRecorder } from "./crashReason";
 
 let folder = "";
 const file = (): string => join(folder, "last-end.json");
-beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), "last-"))));
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
+beforeEach(() => void (folder = createTemporaryDirectory()));
 const NOON = new Date("2026-11-21T12:00:00Z");
 const LATER = new Date("2026-11-21T13:00:00Z");
 

@@ -1,12 +1,11 @@
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
+import { createTemporaryDirectory } from "../../test/kit/temporaryDirectory";
 import { BackgroundJsonWriter } from "./savedFile";
 
 test("writes only the newest of the contents that arrive during a write", async () => {
-  const folder = mkdtempSync(join(tmpdir(), "saved-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = createTemporaryDirectory();
   const writer = new BackgroundJsonWriter(join(folder, "state.json"));
   const serialised = [];
   for (let n = 0; n <= 1_000; n++) {

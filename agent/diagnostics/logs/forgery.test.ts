@@ -1,8 +1,8 @@
 /** Statements whose text imitates the general log's own format must not hide anything from the audit log. */
-import { appendFileSync, mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { appendFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test } from "vitest";
+import { createTemporaryDirectory } from "../../../test/kit/temporaryDirectory";
 import { silentLog } from "../../runtime/log";
 import type { QueryLogLine } from "./logLine";
 import { QueryLogWatcher } from "./watch";
@@ -36,7 +36,7 @@ async function write(...lines: string[]): Promise<void> {
 }
 
 beforeEach(async () => {
-  directory = mkdtempSync(join(tmpdir(), "audit-"));
+  directory = createTemporaryDirectory();
   printed = [];
   connected = {};
   startedAt = "2026-12-23T00:00:00Z";
@@ -54,7 +54,6 @@ beforeEach(async () => {
   });
   await write();
 });
-afterEach(() => rmSync(directory, { recursive: true }));
 
 const drops = () => printed.filter(({ statement }) => statement?.includes("DROP TABLE"));
 

@@ -1,8 +1,8 @@
-import { mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { renameSync, writeFileSync } from "node:fs";
 import { appendFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test } from "vitest";
+import { createTemporaryDirectory } from "../../../test/kit/temporaryDirectory";
 import { shouldAuditEntry } from "./audit";
 import { buildQueryLogLine } from "./logLine";
 import type { QueryLogEntry, QueryLogParser } from "./entry";
@@ -132,10 +132,9 @@ describe("tailing a file", () => {
   let folder = "";
   let path = "";
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "tail-"));
+    folder = createTemporaryDirectory();
     path = join(folder, "slow.log");
   });
-  afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
   async function readRemainingLines(tail: FileTailer): Promise<string[]> {
     const lines: string[] = [];

@@ -2,10 +2,9 @@
  * A data directory swap must complete even if the agent is killed before or after any change to the volume.
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test } from "vitest";
+import { createTemporaryDirectory } from "../../../test/kit/temporaryDirectory";
 import { openAgentStateStore } from "../../store/store";
 import {
   deleteInactiveRestoreData,
@@ -23,7 +22,7 @@ const NEXT = "22222222-0000-4000-8000-000000000000";
 let volume: string;
 let paths: RestorePaths;
 beforeEach(async () => {
-  volume = await mkdtemp(join(tmpdir(), "swap-"));
+  volume = createTemporaryDirectory();
   const at = (name: string): string => join(volume, name);
   paths = {
     datadir: at("mysql"),
@@ -37,7 +36,6 @@ beforeEach(async () => {
   await store.save({ ...store.durable, clusterId: FORMER, term: 4, ledTerm: 4, tail: true, config });
   await store.saveHost({ bootId: "b", relaxed: false, running: true });
 });
-afterEach(() => rm(volume, { recursive: true }));
 
 const writeDataDirectory = (folder: string, label: string): void => {
   mkdirSync(folder, { recursive: true });

@@ -1,7 +1,7 @@
-import { mkdtemp, rm, stat } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { stat } from "node:fs/promises";
 import { join } from "node:path";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
+import { createTemporaryDirectory } from "../../../test/kit/temporaryDirectory";
 import { createDiskIo, formatDeviceNumber, parseDiskCounters, type DiskIo } from "./diskIo";
 import { DISK_PROBE_INTERVAL_MS, DiskProbe } from "./diskProbe";
 
@@ -100,8 +100,7 @@ test("finds a device's reads and writes in /proc/diskstats", () => {
 });
 
 test("repeated disk probe writes overwrite one block of a real file", async () => {
-  const directory = await mkdtemp(join(tmpdir(), "disk-probe-"));
-  onTestFinished(() => rm(directory, { recursive: true }));
+  const directory = createTemporaryDirectory();
   const file = join(directory, "disk-probe");
   let writes = 0;
   await createDiskIo(file).write(() => writes++ < 3);

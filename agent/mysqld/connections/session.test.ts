@@ -1,8 +1,8 @@
-import { access, mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { access } from "node:fs/promises";
 import { join } from "node:path";
 import { createServer } from "mysql2";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { createTemporaryDirectory } from "../../../test/kit/temporaryDirectory";
 import { MysqlSession, QueryTimeoutError } from "./session";
 
 /** A generous timeout, so that a slow machine does not fail the test. */
@@ -44,8 +44,7 @@ async function startFakeServer(socketPath: string): Promise<{ readonly closedCon
 }
 
 test("keeps the new connection when the close event of an abandoned one arrives late", async () => {
-  const directory = await mkdtemp(join(tmpdir(), "session-"));
-  onTestFinished(() => rm(directory, { recursive: true }));
+  const directory = createTemporaryDirectory();
   const socketPath = join(directory, "s.sock");
   const { closedConnections } = await startFakeServer(socketPath);
   const killed: number[] = [];

@@ -1,8 +1,8 @@
 /** Tests account preservation with a fake server. test/process/long/backup/inPlaceRestore.test.ts uses a real mysqld. */
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
+import { createTemporaryDirectory } from "../../../test/kit/temporaryDirectory";
 import type { SqlRow } from "../connections/session";
 import {
   buildReplaceGrantTablesSql,
@@ -20,7 +20,7 @@ let directory: string;
 let context: AccountPreservationContext;
 let queries: string[];
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), "accounts-"));
+  directory = createTemporaryDirectory();
   queries = [];
   const query = async (statement: string): Promise<readonly SqlRow[]> => {
     queries.push(statement);
@@ -33,7 +33,6 @@ beforeEach(() => {
   const secrets = { system: { username: "porpoise", password: "secret" } };
   context = { query, secrets, datadir: join(directory, "mysql") };
 });
-afterEach(() => rmSync(directory, { recursive: true }));
 
 test("saves the current accounts in an encrypted file and applies them to the restored data", async () => {
   expect(await loadPreservedAccountsSql(context)).toEqual([]);

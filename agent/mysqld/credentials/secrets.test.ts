@@ -1,7 +1,7 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
+import { createTemporaryDirectory } from "../../../test/kit/temporaryDirectory";
 import type { AccountSecrets } from "../options";
 import { readAccountSecrets, trackPreviousPasswords } from "./secrets";
 
@@ -28,7 +28,7 @@ test("keeps the names of the agent accounts and tracks each account's previous p
 });
 
 test("reads root and application passwords byte for byte, and trims names and agent passwords", async () => {
-  const directory = mkdtempSync(join(tmpdir(), "porpoise-secrets-"));
+  const directory = createTemporaryDirectory();
   const files = {
     "system/username": "porpoise\n",
     "system/password": "own\n",
@@ -42,14 +42,10 @@ test("reads root and application passwords byte for byte, and trims names and ag
     mkdirSync(dirname(join(directory, name)), { recursive: true });
     writeFileSync(join(directory, name), text);
   }
-  try {
-    expect(await readAccountSecrets(directory)).toEqual({
-      system: { username: "porpoise", password: "own" },
-      replication: undefined,
-      root: { username: "root", password: "secret0" },
-      app: { username: "app", password: "secret1\n", database: "app" },
-    });
-  } finally {
-    rmSync(directory, { recursive: true });
-  }
+  expect(await readAccountSecrets(directory)).toEqual({
+    system: { username: "porpoise", password: "own" },
+    replication: undefined,
+    root: { username: "root", password: "secret0" },
+    app: { username: "app", password: "secret1\n", database: "app" },
+  });
 });

@@ -1,7 +1,7 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
+import { createTemporaryDirectory } from "../../../test/kit/temporaryDirectory";
 import type { MysqldExit } from "../../supervisor/protocol";
 import { classifyMysqldStartError } from "./boot";
 import { OomKillDetector, readOomKillCount } from "./oomKills";
@@ -17,8 +17,7 @@ test.each([
   ["cgroup v2 with the node's hierarchy", "0::/pods/a\n", "pods/a/memory.events", V2, 6],
   ["a kernel without the counter", "4:memory:/\n", "memory/memory.oom_control", "under_oom 0\n", undefined],
 ])("reads the number of OOM kills on %s", (...[, cgroups, file, content, expected]) => {
-  const root = mkdtempSync(join(tmpdir(), "cgroup-"));
-  onTestFinished(() => rmSync(root, { recursive: true }));
+  const root = createTemporaryDirectory();
   for (const [path, text] of Object.entries({
     "proc/self/cgroup": cgroups,
     [`sys/fs/cgroup/${file}`]: content,

@@ -2,20 +2,19 @@
  * Tests the order in which mysqld is stopped and its logs are synced.
  * test/process/long/failover/podTermination.test.ts uses real servers.
  */
-import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
+import { createTemporaryDirectory } from "../../../test/kit/temporaryDirectory";
 import type { MysqldServer } from "../server";
 import { stopMysqld } from "./stop";
 
 let datadir: string;
 beforeEach(async () => {
-  datadir = await mkdtemp(join(tmpdir(), "stop-"));
+  datadir = createTemporaryDirectory();
   await mkdir(join(datadir, "#innodb_redo"));
   await writeFile(join(datadir, "binlog.000001"), "");
 });
-afterEach(() => rm(datadir, { recursive: true }));
 
 const CLOSED = { ro: 1, offline: 1 };
 const HOST = { bootId: "boot", relaxed: true, running: true };

@@ -1,7 +1,7 @@
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
+import { createTemporaryDirectory } from "../../../test/kit/temporaryDirectory";
 import { CorruptionMonitor } from "./corruption";
 import { parseCorruptionMessage, toTableName } from "./corruptionMessages";
 
@@ -37,8 +37,7 @@ test.each([
 });
 
 function createServer() {
-  const datadir = mkdtempSync(join(tmpdir(), "corruption-"));
-  onTestFinished(() => rmSync(datadir, { recursive: true, force: true }));
+  const datadir = createTemporaryDirectory();
   const server = {
     datadir,
     errors: [] as string[],

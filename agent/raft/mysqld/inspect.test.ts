@@ -1,9 +1,9 @@
 /** Tests how a new agent adopts a running mysqld. The supervisor and mysqld are fake sockets. */
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { writeFile } from "node:fs/promises";
 import { createServer, type Server, type Socket } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { createTemporaryDirectory } from "../../../test/kit/temporaryDirectory";
 import { createRaftMysqld, type ManagedMysqldOptions } from ".";
 import { openFenceSessions } from "../../mysqld/lifecycle/boot";
 import type { MysqldServer as Mysqld } from "../../mysqld/server";
@@ -14,9 +14,7 @@ const sockets: Socket[] = [];
 /** The fake supervisor's connections to agents. */
 const supervisors: Socket[] = [];
 
-beforeEach(async () => {
-  directory = await mkdtemp(join(tmpdir(), "inspect-"));
-});
+beforeEach(() => void (directory = createTemporaryDirectory()));
 afterEach(async () => {
   // Report mysqld's exit. Otherwise the agent would keep trying to kill old sessions after this file has
   // finished.
@@ -26,7 +24,6 @@ afterEach(async () => {
     await new Promise<void>((resolve) => socket.end(notice, resolve));
   for (const socket of sockets.splice(0)) socket.destroy();
   for (const server of servers.splice(0)) server.close();
-  await rm(directory, { recursive: true });
 });
 
 async function listen(name: string, onConnection: (socket: Socket) => void): Promise<void> {

@@ -1,10 +1,10 @@
 /** The API server's CA may be rotated, and the token may expire, while the agent is running. */
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { writeFile } from "node:fs/promises";
 import * as https from "node:https";
 import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { createTemporaryDirectory } from "../../../test/kit/temporaryDirectory";
 import { connectPublishTarget } from "../../../test/samples/publishTargets";
 import { createTestCa, type TestCertificateAuthority } from "../../../test/kit/certificates";
 import type { EndpointPublishTarget } from "./target";
@@ -25,7 +25,7 @@ const issueServerCertificate = async (authority: TestCertificateAuthority) => {
 
 beforeEach(async () => {
   [former, next] = await Promise.all([createTestCa("former"), createTestCa("next")]);
-  directory = await mkdtemp(join(tmpdir(), "credentials-"));
+  directory = createTemporaryDirectory();
   token = "token-1";
   await Promise.all([save("ca.crt", former.certificate), save("token", `${token}\n`)]);
   server = https.createServer(await issueServerCertificate(former), ({ headers }, response) => {
@@ -40,7 +40,6 @@ afterEach(async () => {
   target.close();
   server.closeAllConnections();
   await new Promise((resolve) => server.close(resolve));
-  await rm(directory, { recursive: true });
 });
 
 /** Resolves to undefined if the request was authenticated, because the slice does not exist. */

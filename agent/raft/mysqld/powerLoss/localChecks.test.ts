@@ -1,7 +1,7 @@
-import { mkdir, mkdtemp, readdir, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir, readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
+import { createTemporaryDirectory } from "../../../../test/kit/temporaryDirectory";
 import { reconcileSchemaDirectories } from "./localChecks";
 
 test.each([
@@ -24,8 +24,7 @@ test.each([
 ])(
   "database directories are compared with the dictionary: $name",
   async ({ schemas, found, matches, removed = 0 }) => {
-    const datadir = await mkdtemp(join(tmpdir(), "porpoise-schemas-"));
-    onTestFinished(() => rm(datadir, { recursive: true }));
+    const datadir = createTemporaryDirectory();
     for (const name of found) await mkdir(join(datadir, name), { recursive: true });
     expect(await reconcileSchemaDirectories(datadir, schemas)).toBe(matches);
     expect(await readdir(datadir)).toHaveLength(found.length - removed);
