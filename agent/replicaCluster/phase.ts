@@ -52,6 +52,9 @@ export function deriveSitePhase(
 export const isReplicaClusterPhase = ({ kind }: SiteRolePhase): boolean =>
   kind === SITE_PHASE.replica || kind === SITE_PHASE.rejoining;
 
+export const isWritingOrPaused = ({ kind }: SiteRolePhase): boolean =>
+  kind === SITE_PHASE.writer || kind === SITE_PHASE.paused;
+
 export type SiteSwitchoverCommand =
   | typeof WRITER_ACTION.pauseWrites
   | typeof WRITER_ACTION.resumeWrites

@@ -30,6 +30,7 @@ import { SiteChannelManager } from "./channelManager";
 import { injectEmptyTransactions } from "./skipTransactions";
 import { queryExternalSource, MigrationCutover } from "./cutover";
 import {
+  isWritingOrPaused,
   hasWritePauseExpired,
   isReplicaClusterPhase,
   advanceSitePhase,
@@ -247,11 +248,10 @@ export class SiteRoleManager {
       ? before
       : advanceSitePhase(before, this.rows, server.clusterIds, server);
     if (phase.kind !== SITE_PHASE.rejoining) this.failback = undefined;
-    const wasWriter = before.kind === SITE_PHASE.writer || before.kind === SITE_PHASE.paused;
     const isNamed = isReplicaClusterPhase(before) && phase.kind === SITE_PHASE.writer;
     if (isNamed || hasWritePauseExpired(phase, performance.now())) return this.allowWrites();
     // The phase changes afterwards, so that a failure to close is retried.
-    if (phase.kind === SITE_PHASE.replica && wasWriter) await this.blockWrites();
+    if (phase.kind === SITE_PHASE.replica && isWritingOrPaused(before)) await this.blockWrites();
     this.phase = phase;
     await this.runPhase(phase);
     if (server.sourceCluster?.isFar === true) await this.remoteCluster.grantReadAccess(this.session);

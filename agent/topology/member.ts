@@ -11,7 +11,7 @@ export type { MemberId };
 export type LeadershipEpoch = number;
 
 /**
- * The stages in order: none, asks (pre-vote), stands (candidate), won (mysqld is being promoted), open
+ * The stages in order: none, preCandidate, candidate, won (mysqld is being promoted), open
  * (accepting writes), and ending (a switchover is waiting for pending commits).
  */
 export type LeadershipStage = "none" | "preCandidate" | "candidate" | "won" | "open" | "ending";

@@ -73,7 +73,7 @@ async function startSavingLeader(voters) {
   const { leader } = simulateHealthyCluster({ shape: { voters } });
   const fixture = startRunner(leader);
   const { intent, tuning } = leader.agent.state;
-  fixture.runner.post({ ...intent, type: "intent", tuning, lossy: { waitMs: 0 } });
+  fixture.runner.post({ ...intent, type: "intent", formerClusterIds: [], tuning, lossy: { waitMs: 0 } });
   await vi.advanceTimersByTimeAsync(200);
   expect(fixture.save).toHaveBeenCalledOnce();
   fixture.sent.length = 0;

@@ -23,7 +23,7 @@ export function needsCloneToJoin(has: GtidText | undefined, donors: readonly Gro
  * if no member or every member is corrupt.
  */
 export function selectIntactDonor(
-  members: readonly Pick<GroupMemberReport, "from" | "primary" | "isCorrupt">[],
+  members: readonly (Pick<GroupMemberReport, "from" | "primary"> & { readonly isCorrupt?: boolean })[],
 ): MemberId | undefined {
   const intact = members.filter(({ isCorrupt }) => isCorrupt !== true);
   if (intact.length === members.length) return undefined;

@@ -21,7 +21,7 @@ export interface GroupDecisionInput {
   readonly expelled?: boolean;
 }
 
-/** The group from before a restore or a recovery has no desired members (groupTopology/desiredState.ts). */
+/** The group from before a restore or a recovery has no desired members (loop/desiredState.ts). */
 const explainExclusion = ({ members }: DesiredGroupState): string =>
   members.length === 0
     ? "the cluster was restored or recovered, and this instance has to clone the new data"

@@ -6,7 +6,6 @@
  * mysqld would reject the agent's statements. So each session first sets every variable that agents rely on.
  */
 import { createConnection, type Connection, type ConnectionOptions } from "mysql2/promise";
-import { quoteString } from "../../../api/mysql/quote";
 import { withTimeout } from "../../runtime/timeout";
 
 /** Applies once to connecting and once to the first statement. */

@@ -60,6 +60,12 @@ function member(intent?: ClusterIntent) {
       onMemberChange: quiet,
     },
     drainGraceMs: () => Promise.resolve(0),
+    deletionGraceMs: () => Promise.resolve(undefined),
+    shutdownLeftMs: () => Infinity,
+    gtidsReader: {
+      readLocal: () => Promise.reject(new Error("not expected")),
+      readPeer: () => Promise.reject(new Error("not expected")),
+    },
     metricsRecorder: { recordMessage: quiet, recordAction: quiet },
     intent: () => intent,
     clock: { now: () => 1_000, random: () => 0.5, runAfter: () => quiet },
