@@ -192,8 +192,6 @@ function wrapReadError(host: string, cause: unknown): Error {
   return new Error(`cannot read from ${host}: ${reason}`, { cause });
 }
 
-export { getConnectionSocket };
-
 /**
  * A binary log stream. mysql2 buffers each packet in memory and an event can be a gigabyte long, so this
  * class reads the socket directly once the request is sent.

@@ -10,8 +10,6 @@ import { getErrorMessage } from "../../utils/errorMessage";
 import type { SqlResultRow, SqlQueryFunction } from "../job/mysqld";
 import type { MysqlClientConfig } from "../dump/client";
 
-export type { SqlQueryFunction };
-
 const CONNECT_TIMEOUT_MS = 10_000;
 /** A failover takes seconds. The Job does not wait for a cluster that has lost its quorum. */
 const PRIMARY_WAIT_MS = 300_000;
