@@ -11,7 +11,6 @@ import { findMemberPod } from "./observe";
 import { PVC_TYPE } from "../../core/cluster/objects";
 
 /** Call this after listing the pods, so that a pod is never compared with its predecessor's volume. */
-type NamedCluster = Pick<ReconcileContext, "kube" | "namespace" | "name">;
 
 /** Returns an empty set for emptyDir storage. */
 export async function findInstancesOnDeletedVolumes(

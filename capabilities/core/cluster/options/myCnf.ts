@@ -3,11 +3,7 @@
  */
 import type { MyCnfOptions } from "../../../../api/plan/effectiveOptions";
 
-export {
-  computeEffectiveOptions,
-  toSetGlobalValue,
-  type MyCnfOptions,
-} from "../../../../api/plan/effectiveOptions";
+export { computeEffectiveOptions } from "../../../../api/plan/effectiveOptions";
 
 /**
  * Options that some builds of mysqld lack; the official image has no NUMA support. With the `loose_` prefix,
