@@ -71,7 +71,7 @@ test("a restarted replica reconnects while connections are exhausted", async () 
   while (connections.length < MAX_CONNECTIONS + 1)
     connections.push(await connectAsApplication(primary.host, 5_000).catch(() => connections[0]));
   const replica = findReplica(cluster, primary);
-  process.kill(await (replica as LoopbackInstance).mysqldPid(), "SIGKILL");
+  process.kill(await replica.mysqldPid(), "SIGKILL");
   await cluster.waitForPrimary();
   expect((await primary.status()).phase).toMatch(/connection limit has been reached/);
 });

@@ -1,5 +1,4 @@
 /** Tests recovery from applier errors and the reported causes of replication lag. */
-import path from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { waitUntil } from "../../../kit/waits";
