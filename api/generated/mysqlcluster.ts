@@ -305,10 +305,7 @@ export interface MySQLClusterSpecPodInitContainersItem {
   readonly name: string;
 }
 
-export interface MySQLClusterSpecPodSidecarsItem {
-  /** Name of the container. */
-  readonly name: string;
-}
+export type MySQLClusterSpecPodSidecarsItem = MySQLClusterSpecPodInitContainersItem;
 
 export interface MySQLClusterSpecPodVolumesItem {
   /** Name of the volume. */
@@ -369,7 +366,7 @@ export interface MySQLClusterSpecPod {
   /** Init containers, which run in order before MySQL starts. */
   readonly initContainers?: readonly MySQLClusterSpecPodInitContainersItem[];
   /** Sidecar containers. They do not affect whether the instance counts as ready. */
-  readonly sidecars?: readonly MySQLClusterSpecPodSidecarsItem[];
+  readonly sidecars?: readonly MySQLClusterSpecPodInitContainersItem[];
   /** Additional pod volumes. */
   readonly volumes?: readonly MySQLClusterSpecPodVolumesItem[];
   /** Additional volume mounts of the pod's main container. */
@@ -390,22 +387,14 @@ export interface MySQLClusterSpecWitnessResourcesRequests {
   readonly "ephemeral-storage"?: number | string;
 }
 
-/** Resource limits of each pod. */
-export interface MySQLClusterSpecWitnessResourcesLimits {
-  /** CPU cores, such as 4 or 500m. */
-  readonly cpu?: number | string;
-  /** Memory, such as 16Gi. */
-  readonly memory?: number | string;
-  /** Ephemeral storage on the node, such as 2Gi. */
-  readonly "ephemeral-storage"?: number | string;
-}
+export type MySQLClusterSpecWitnessResourcesLimits = MySQLClusterSpecWitnessResourcesRequests;
 
 /** CPU and memory of the witness. It requests 50m and 192Mi by default. The limits default to 500m and 384Mi, or to the requests if those are higher. A change restarts the witness. */
 export interface MySQLClusterSpecWitnessResources {
   /** Resource requests of each pod. */
   readonly requests?: MySQLClusterSpecWitnessResourcesRequests;
   /** Resource limits of each pod. */
-  readonly limits?: MySQLClusterSpecWitnessResourcesLimits;
+  readonly limits?: MySQLClusterSpecWitnessResourcesRequests;
 }
 
 /** Volume of the witness. Its StorageClass is that of spec.storage. */
@@ -414,76 +403,24 @@ export interface MySQLClusterSpecWitnessStorage {
   readonly size?: number | string;
 }
 
-/** Affinity rules, added to those that antiAffinity generates. */
-export interface MySQLClusterSpecWitnessPodAffinity {
-  /** Same as the field of this name in a pod spec. */
-  readonly nodeAffinity?: Readonly<Record<string, unknown>>;
-  /** Same as the field of this name in a pod spec. */
-  readonly podAffinity?: Readonly<Record<string, unknown>>;
-  /** Same as the field of this name in a pod spec. */
-  readonly podAntiAffinity?: Readonly<Record<string, unknown>>;
-}
+export type MySQLClusterSpecWitnessPodAffinity = MySQLClusterSpecPodAffinity;
 
-export interface MySQLClusterSpecWitnessPodTolerationsItem {
-  /** Key of the taint. If unset, all keys match. */
-  readonly key?: string;
-  /** Equal or Exists. Exists matches any value. */
-  readonly operator?: "Exists" | "Equal";
-  /** Value of the taint. */
-  readonly value?: string;
-  /** Effect of the taint. If unset, all effects match. */
-  readonly effect?: "NoSchedule" | "PreferNoSchedule" | "NoExecute";
-  /** How long NoExecute is tolerated. */
-  readonly tolerationSeconds?: number;
-}
+export type MySQLClusterSpecWitnessPodTolerationsItem = MySQLClusterSpecPodTolerationsItem;
 
-export interface MySQLClusterSpecWitnessPodTopologySpreadConstraintsItem {
-  /** Maximum difference in the number of pods between two topology domains. */
-  readonly maxSkew: number;
-  /** Node label that defines the topology domains, such as nodes or zones. */
-  readonly topologyKey: string;
-  /** What to do when the constraint cannot be met. */
-  readonly whenUnsatisfiable: "DoNotSchedule" | "ScheduleAnyway";
-}
+export type MySQLClusterSpecWitnessPodTopologySpreadConstraintsItem =
+  MySQLClusterSpecPodTopologySpreadConstraintsItem;
 
-export interface MySQLClusterSpecWitnessPodEnvItem {
-  /** Name of the variable. */
-  readonly name: string;
-  /** Value of the variable. */
-  readonly value?: string;
-  /** Source of the variable's value, as in a pod spec. */
-  readonly valueFrom?: Readonly<Record<string, unknown>>;
-}
+export type MySQLClusterSpecWitnessPodEnvItem = MySQLClusterSpecPodEnvItem;
 
-export interface MySQLClusterSpecWitnessPodInitContainersItem {
-  /** Name of the container. */
-  readonly name: string;
-}
+export type MySQLClusterSpecWitnessPodInitContainersItem = MySQLClusterSpecPodInitContainersItem;
 
-export interface MySQLClusterSpecWitnessPodSidecarsItem {
-  /** Name of the container. */
-  readonly name: string;
-}
+export type MySQLClusterSpecWitnessPodSidecarsItem = MySQLClusterSpecPodInitContainersItem;
 
-export interface MySQLClusterSpecWitnessPodVolumesItem {
-  /** Name of the volume. */
-  readonly name: string;
-}
+export type MySQLClusterSpecWitnessPodVolumesItem = MySQLClusterSpecPodVolumesItem;
 
-export interface MySQLClusterSpecWitnessPodVolumeMountsItem {
-  /** Name of the volume. */
-  readonly name: string;
-  /** Directory in the container. */
-  readonly mountPath: string;
-}
+export type MySQLClusterSpecWitnessPodVolumeMountsItem = MySQLClusterSpecPodVolumeMountsItem;
 
-/** Lifecycle hooks (postStart and preStop) of the pod's main container. */
-export interface MySQLClusterSpecWitnessPodLifecycle {
-  /** Same as the field of this name in a pod spec. */
-  readonly postStart?: Readonly<Record<string, unknown>>;
-  /** Same as the field of this name in a pod spec. */
-  readonly preStop?: Readonly<Record<string, unknown>>;
-}
+export type MySQLClusterSpecWitnessPodLifecycle = MySQLClusterSpecPodLifecycle;
 
 /** Settings of the witness pod. Unset fields are inherited from spec.pod. */
 export interface MySQLClusterSpecWitnessPod {
@@ -492,19 +429,19 @@ export interface MySQLClusterSpecWitnessPod {
   /** Annotations added to the pods. */
   readonly annotations?: Readonly<Record<string, string>>;
   /** Affinity rules, added to those that antiAffinity generates. */
-  readonly affinity?: MySQLClusterSpecWitnessPodAffinity;
+  readonly affinity?: MySQLClusterSpecPodAffinity;
   /** Labels a node must have. */
   readonly nodeSelector?: Readonly<Record<string, string>>;
   /** Taints of nodes that the pods tolerate. */
-  readonly tolerations?: readonly MySQLClusterSpecWitnessPodTolerationsItem[];
+  readonly tolerations?: readonly MySQLClusterSpecPodTolerationsItem[];
   /** Topology spread constraints of the pods. */
-  readonly topologySpreadConstraints?: readonly MySQLClusterSpecWitnessPodTopologySpreadConstraintsItem[];
+  readonly topologySpreadConstraints?: readonly MySQLClusterSpecPodTopologySpreadConstraintsItem[];
   /** PriorityClass of the pods. */
   readonly priorityClassName?: string;
   /** Scheduler of the pods. */
   readonly schedulerName?: string;
   /** Environment variables of the pod's main container. */
-  readonly env?: readonly MySQLClusterSpecWitnessPodEnvItem[];
+  readonly env?: readonly MySQLClusterSpecPodEnvItem[];
   /** RuntimeClass of the pods. */
   readonly runtimeClassName?: string;
   /** ServiceAccount for the pods instead of the generated one, for example for workload identity. It is bound to the Role <cluster>. */
@@ -516,17 +453,17 @@ export interface MySQLClusterSpecWitnessPod {
   /** ConfigMaps and Secrets whose keys become environment variables of the pod's main container. */
   readonly envFrom?: readonly Readonly<Record<string, unknown>>[];
   /** Init containers, which run in order before MySQL starts. */
-  readonly initContainers?: readonly MySQLClusterSpecWitnessPodInitContainersItem[];
+  readonly initContainers?: readonly MySQLClusterSpecPodInitContainersItem[];
   /** Sidecar containers. They do not affect whether the instance counts as ready. */
-  readonly sidecars?: readonly MySQLClusterSpecWitnessPodSidecarsItem[];
+  readonly sidecars?: readonly MySQLClusterSpecPodInitContainersItem[];
   /** Additional pod volumes. */
-  readonly volumes?: readonly MySQLClusterSpecWitnessPodVolumesItem[];
+  readonly volumes?: readonly MySQLClusterSpecPodVolumesItem[];
   /** Additional volume mounts of the pod's main container. */
-  readonly volumeMounts?: readonly MySQLClusterSpecWitnessPodVolumeMountsItem[];
+  readonly volumeMounts?: readonly MySQLClusterSpecPodVolumeMountsItem[];
   /** DNS configuration, as in a pod spec. */
   readonly dnsConfig?: Readonly<Record<string, unknown>>;
   /** Lifecycle hooks (postStart and preStop) of the pod's main container. */
-  readonly lifecycle?: MySQLClusterSpecWitnessPodLifecycle;
+  readonly lifecycle?: MySQLClusterSpecPodLifecycle;
   /** Whether two of these pods may share a node. */
   readonly antiAffinity?: "none" | "preferred" | "required";
   /** Node label that defines the topology domains, such as nodes or zones. */
@@ -545,33 +482,11 @@ export interface MySQLClusterSpecWitness {
   readonly pod?: MySQLClusterSpecWitnessPod;
 }
 
-/** Resource requests of each pod. */
-export interface MySQLClusterSpecReadReplicasItemResourcesRequests {
-  /** CPU cores, such as 4 or 500m. */
-  readonly cpu?: number | string;
-  /** Memory, such as 16Gi. */
-  readonly memory?: number | string;
-  /** Ephemeral storage on the node, such as 2Gi. */
-  readonly "ephemeral-storage"?: number | string;
-}
+export type MySQLClusterSpecReadReplicasItemResourcesRequests = MySQLClusterSpecWitnessResourcesRequests;
 
-/** Resource limits of each pod. */
-export interface MySQLClusterSpecReadReplicasItemResourcesLimits {
-  /** CPU cores, such as 4 or 500m. */
-  readonly cpu?: number | string;
-  /** Memory, such as 16Gi. */
-  readonly memory?: number | string;
-  /** Ephemeral storage on the node, such as 2Gi. */
-  readonly "ephemeral-storage"?: number | string;
-}
+export type MySQLClusterSpecReadReplicasItemResourcesLimits = MySQLClusterSpecWitnessResourcesRequests;
 
-/** CPU and memory of each read replica. Defaults to spec.resources. */
-export interface MySQLClusterSpecReadReplicasItemResources {
-  /** Resource requests of each pod. */
-  readonly requests?: MySQLClusterSpecReadReplicasItemResourcesRequests;
-  /** Resource limits of each pod. */
-  readonly limits?: MySQLClusterSpecReadReplicasItemResourcesLimits;
-}
+export type MySQLClusterSpecReadReplicasItemResources = MySQLClusterSpecWitnessResources;
 
 /** Data volume of each read replica. Unset fields are inherited from spec.storage. */
 export interface MySQLClusterSpecReadReplicasItemStorage {
@@ -581,126 +496,26 @@ export interface MySQLClusterSpecReadReplicasItemStorage {
   readonly storageClass?: string;
 }
 
-/** Affinity rules, added to those that antiAffinity generates. */
-export interface MySQLClusterSpecReadReplicasItemPodAffinity {
-  /** Same as the field of this name in a pod spec. */
-  readonly nodeAffinity?: Readonly<Record<string, unknown>>;
-  /** Same as the field of this name in a pod spec. */
-  readonly podAffinity?: Readonly<Record<string, unknown>>;
-  /** Same as the field of this name in a pod spec. */
-  readonly podAntiAffinity?: Readonly<Record<string, unknown>>;
-}
+export type MySQLClusterSpecReadReplicasItemPodAffinity = MySQLClusterSpecPodAffinity;
 
-export interface MySQLClusterSpecReadReplicasItemPodTolerationsItem {
-  /** Key of the taint. If unset, all keys match. */
-  readonly key?: string;
-  /** Equal or Exists. Exists matches any value. */
-  readonly operator?: "Exists" | "Equal";
-  /** Value of the taint. */
-  readonly value?: string;
-  /** Effect of the taint. If unset, all effects match. */
-  readonly effect?: "NoSchedule" | "PreferNoSchedule" | "NoExecute";
-  /** How long NoExecute is tolerated. */
-  readonly tolerationSeconds?: number;
-}
+export type MySQLClusterSpecReadReplicasItemPodTolerationsItem = MySQLClusterSpecPodTolerationsItem;
 
-export interface MySQLClusterSpecReadReplicasItemPodTopologySpreadConstraintsItem {
-  /** Maximum difference in the number of pods between two topology domains. */
-  readonly maxSkew: number;
-  /** Node label that defines the topology domains, such as nodes or zones. */
-  readonly topologyKey: string;
-  /** What to do when the constraint cannot be met. */
-  readonly whenUnsatisfiable: "DoNotSchedule" | "ScheduleAnyway";
-}
+export type MySQLClusterSpecReadReplicasItemPodTopologySpreadConstraintsItem =
+  MySQLClusterSpecPodTopologySpreadConstraintsItem;
 
-export interface MySQLClusterSpecReadReplicasItemPodEnvItem {
-  /** Name of the variable. */
-  readonly name: string;
-  /** Value of the variable. */
-  readonly value?: string;
-  /** Source of the variable's value, as in a pod spec. */
-  readonly valueFrom?: Readonly<Record<string, unknown>>;
-}
+export type MySQLClusterSpecReadReplicasItemPodEnvItem = MySQLClusterSpecPodEnvItem;
 
-export interface MySQLClusterSpecReadReplicasItemPodInitContainersItem {
-  /** Name of the container. */
-  readonly name: string;
-}
+export type MySQLClusterSpecReadReplicasItemPodInitContainersItem = MySQLClusterSpecPodInitContainersItem;
 
-export interface MySQLClusterSpecReadReplicasItemPodSidecarsItem {
-  /** Name of the container. */
-  readonly name: string;
-}
+export type MySQLClusterSpecReadReplicasItemPodSidecarsItem = MySQLClusterSpecPodInitContainersItem;
 
-export interface MySQLClusterSpecReadReplicasItemPodVolumesItem {
-  /** Name of the volume. */
-  readonly name: string;
-}
+export type MySQLClusterSpecReadReplicasItemPodVolumesItem = MySQLClusterSpecPodVolumesItem;
 
-export interface MySQLClusterSpecReadReplicasItemPodVolumeMountsItem {
-  /** Name of the volume. */
-  readonly name: string;
-  /** Directory in the container. */
-  readonly mountPath: string;
-}
+export type MySQLClusterSpecReadReplicasItemPodVolumeMountsItem = MySQLClusterSpecPodVolumeMountsItem;
 
-/** Lifecycle hooks (postStart and preStop) of the pod's main container. */
-export interface MySQLClusterSpecReadReplicasItemPodLifecycle {
-  /** Same as the field of this name in a pod spec. */
-  readonly postStart?: Readonly<Record<string, unknown>>;
-  /** Same as the field of this name in a pod spec. */
-  readonly preStop?: Readonly<Record<string, unknown>>;
-}
+export type MySQLClusterSpecReadReplicasItemPodLifecycle = MySQLClusterSpecPodLifecycle;
 
-/** Settings of the pool's pods. Unset fields are inherited from spec.pod. */
-export interface MySQLClusterSpecReadReplicasItemPod {
-  /** Labels added to the pods. */
-  readonly labels?: Readonly<Record<string, string>>;
-  /** Annotations added to the pods. */
-  readonly annotations?: Readonly<Record<string, string>>;
-  /** Affinity rules, added to those that antiAffinity generates. */
-  readonly affinity?: MySQLClusterSpecReadReplicasItemPodAffinity;
-  /** Labels a node must have. */
-  readonly nodeSelector?: Readonly<Record<string, string>>;
-  /** Taints of nodes that the pods tolerate. */
-  readonly tolerations?: readonly MySQLClusterSpecReadReplicasItemPodTolerationsItem[];
-  /** Topology spread constraints of the pods. */
-  readonly topologySpreadConstraints?: readonly MySQLClusterSpecReadReplicasItemPodTopologySpreadConstraintsItem[];
-  /** PriorityClass of the pods. */
-  readonly priorityClassName?: string;
-  /** Scheduler of the pods. */
-  readonly schedulerName?: string;
-  /** Environment variables of the pod's main container. */
-  readonly env?: readonly MySQLClusterSpecReadReplicasItemPodEnvItem[];
-  /** RuntimeClass of the pods. */
-  readonly runtimeClassName?: string;
-  /** ServiceAccount for the pods instead of the generated one, for example for workload identity. It is bound to the Role <cluster>. */
-  readonly serviceAccountName?: string;
-  /** Pod security context. Each field overrides Porpoise's default. The user ID is immutable. */
-  readonly securityContext?: Readonly<Record<string, unknown>>;
-  /** Security context of the pod's main container. Each field overrides Porpoise's default. */
-  readonly containerSecurityContext?: Readonly<Record<string, unknown>>;
-  /** ConfigMaps and Secrets whose keys become environment variables of the pod's main container. */
-  readonly envFrom?: readonly Readonly<Record<string, unknown>>[];
-  /** Init containers, which run in order before MySQL starts. */
-  readonly initContainers?: readonly MySQLClusterSpecReadReplicasItemPodInitContainersItem[];
-  /** Sidecar containers. They do not affect whether the instance counts as ready. */
-  readonly sidecars?: readonly MySQLClusterSpecReadReplicasItemPodSidecarsItem[];
-  /** Additional pod volumes. */
-  readonly volumes?: readonly MySQLClusterSpecReadReplicasItemPodVolumesItem[];
-  /** Additional volume mounts of the pod's main container. */
-  readonly volumeMounts?: readonly MySQLClusterSpecReadReplicasItemPodVolumeMountsItem[];
-  /** DNS configuration, as in a pod spec. */
-  readonly dnsConfig?: Readonly<Record<string, unknown>>;
-  /** Lifecycle hooks (postStart and preStop) of the pod's main container. */
-  readonly lifecycle?: MySQLClusterSpecReadReplicasItemPodLifecycle;
-  /** Whether two of these pods may share a node. */
-  readonly antiAffinity?: "none" | "preferred" | "required";
-  /** Node label that defines the topology domains, such as nodes or zones. */
-  readonly topologyKey?: string;
-  /** How long a pod may take to shut down cleanly before it is killed. */
-  readonly terminationGracePeriodSeconds?: number;
-}
+export type MySQLClusterSpecReadReplicasItemPod = MySQLClusterSpecWitnessPod;
 
 /** The pool's Service, <cluster>-<name>. */
 export interface MySQLClusterSpecReadReplicasItemService {
@@ -738,42 +553,20 @@ export interface MySQLClusterSpecReadReplicasItem {
   /** Replication delay, such as 1h, which gives time to recover accidentally deleted data. A delayed pool is excluded from the Service <cluster>-replicas. Defaults to 0s. */
   readonly delay?: number | string;
   /** CPU and memory of each read replica. Defaults to spec.resources. */
-  readonly resources?: MySQLClusterSpecReadReplicasItemResources;
+  readonly resources?: MySQLClusterSpecWitnessResources;
   /** Data volume of each read replica. Unset fields are inherited from spec.storage. */
   readonly storage?: MySQLClusterSpecReadReplicasItemStorage;
   /** Settings of the pool's pods. Unset fields are inherited from spec.pod. */
-  readonly pod?: MySQLClusterSpecReadReplicasItemPod;
+  readonly pod?: MySQLClusterSpecWitnessPod;
   /** The pool's Service, <cluster>-<name>. */
   readonly service?: MySQLClusterSpecReadReplicasItemService;
 }
 
-/** Resource requests of each pod. */
-export interface MySQLClusterSpecOverridesItemResourcesRequests {
-  /** CPU cores, such as 4 or 500m. */
-  readonly cpu?: number | string;
-  /** Memory, such as 16Gi. */
-  readonly memory?: number | string;
-  /** Ephemeral storage on the node, such as 2Gi. */
-  readonly "ephemeral-storage"?: number | string;
-}
+export type MySQLClusterSpecOverridesItemResourcesRequests = MySQLClusterSpecWitnessResourcesRequests;
 
-/** Resource limits of each pod. */
-export interface MySQLClusterSpecOverridesItemResourcesLimits {
-  /** CPU cores, such as 4 or 500m. */
-  readonly cpu?: number | string;
-  /** Memory, such as 16Gi. */
-  readonly memory?: number | string;
-  /** Ephemeral storage on the node, such as 2Gi. */
-  readonly "ephemeral-storage"?: number | string;
-}
+export type MySQLClusterSpecOverridesItemResourcesLimits = MySQLClusterSpecWitnessResourcesRequests;
 
-/** CPU and memory of the selected instances. */
-export interface MySQLClusterSpecOverridesItemResources {
-  /** Resource requests of each pod. */
-  readonly requests?: MySQLClusterSpecOverridesItemResourcesRequests;
-  /** Resource limits of each pod. */
-  readonly limits?: MySQLClusterSpecOverridesItemResourcesLimits;
-}
+export type MySQLClusterSpecOverridesItemResources = MySQLClusterSpecWitnessResources;
 
 /** Data volumes of the selected instances. */
 export interface MySQLClusterSpecOverridesItemStorage {
@@ -783,126 +576,26 @@ export interface MySQLClusterSpecOverridesItemStorage {
   readonly storageClass?: string;
 }
 
-/** Affinity rules, added to those that antiAffinity generates. */
-export interface MySQLClusterSpecOverridesItemPodAffinity {
-  /** Same as the field of this name in a pod spec. */
-  readonly nodeAffinity?: Readonly<Record<string, unknown>>;
-  /** Same as the field of this name in a pod spec. */
-  readonly podAffinity?: Readonly<Record<string, unknown>>;
-  /** Same as the field of this name in a pod spec. */
-  readonly podAntiAffinity?: Readonly<Record<string, unknown>>;
-}
+export type MySQLClusterSpecOverridesItemPodAffinity = MySQLClusterSpecPodAffinity;
 
-export interface MySQLClusterSpecOverridesItemPodTolerationsItem {
-  /** Key of the taint. If unset, all keys match. */
-  readonly key?: string;
-  /** Equal or Exists. Exists matches any value. */
-  readonly operator?: "Exists" | "Equal";
-  /** Value of the taint. */
-  readonly value?: string;
-  /** Effect of the taint. If unset, all effects match. */
-  readonly effect?: "NoSchedule" | "PreferNoSchedule" | "NoExecute";
-  /** How long NoExecute is tolerated. */
-  readonly tolerationSeconds?: number;
-}
+export type MySQLClusterSpecOverridesItemPodTolerationsItem = MySQLClusterSpecPodTolerationsItem;
 
-export interface MySQLClusterSpecOverridesItemPodTopologySpreadConstraintsItem {
-  /** Maximum difference in the number of pods between two topology domains. */
-  readonly maxSkew: number;
-  /** Node label that defines the topology domains, such as nodes or zones. */
-  readonly topologyKey: string;
-  /** What to do when the constraint cannot be met. */
-  readonly whenUnsatisfiable: "DoNotSchedule" | "ScheduleAnyway";
-}
+export type MySQLClusterSpecOverridesItemPodTopologySpreadConstraintsItem =
+  MySQLClusterSpecPodTopologySpreadConstraintsItem;
 
-export interface MySQLClusterSpecOverridesItemPodEnvItem {
-  /** Name of the variable. */
-  readonly name: string;
-  /** Value of the variable. */
-  readonly value?: string;
-  /** Source of the variable's value, as in a pod spec. */
-  readonly valueFrom?: Readonly<Record<string, unknown>>;
-}
+export type MySQLClusterSpecOverridesItemPodEnvItem = MySQLClusterSpecPodEnvItem;
 
-export interface MySQLClusterSpecOverridesItemPodInitContainersItem {
-  /** Name of the container. */
-  readonly name: string;
-}
+export type MySQLClusterSpecOverridesItemPodInitContainersItem = MySQLClusterSpecPodInitContainersItem;
 
-export interface MySQLClusterSpecOverridesItemPodSidecarsItem {
-  /** Name of the container. */
-  readonly name: string;
-}
+export type MySQLClusterSpecOverridesItemPodSidecarsItem = MySQLClusterSpecPodInitContainersItem;
 
-export interface MySQLClusterSpecOverridesItemPodVolumesItem {
-  /** Name of the volume. */
-  readonly name: string;
-}
+export type MySQLClusterSpecOverridesItemPodVolumesItem = MySQLClusterSpecPodVolumesItem;
 
-export interface MySQLClusterSpecOverridesItemPodVolumeMountsItem {
-  /** Name of the volume. */
-  readonly name: string;
-  /** Directory in the container. */
-  readonly mountPath: string;
-}
+export type MySQLClusterSpecOverridesItemPodVolumeMountsItem = MySQLClusterSpecPodVolumeMountsItem;
 
-/** Lifecycle hooks (postStart and preStop) of the pod's main container. */
-export interface MySQLClusterSpecOverridesItemPodLifecycle {
-  /** Same as the field of this name in a pod spec. */
-  readonly postStart?: Readonly<Record<string, unknown>>;
-  /** Same as the field of this name in a pod spec. */
-  readonly preStop?: Readonly<Record<string, unknown>>;
-}
+export type MySQLClusterSpecOverridesItemPodLifecycle = MySQLClusterSpecPodLifecycle;
 
-/** Pod settings of the selected instances. */
-export interface MySQLClusterSpecOverridesItemPod {
-  /** Labels added to the pods. */
-  readonly labels?: Readonly<Record<string, string>>;
-  /** Annotations added to the pods. */
-  readonly annotations?: Readonly<Record<string, string>>;
-  /** Affinity rules, added to those that antiAffinity generates. */
-  readonly affinity?: MySQLClusterSpecOverridesItemPodAffinity;
-  /** Labels a node must have. */
-  readonly nodeSelector?: Readonly<Record<string, string>>;
-  /** Taints of nodes that the pods tolerate. */
-  readonly tolerations?: readonly MySQLClusterSpecOverridesItemPodTolerationsItem[];
-  /** Topology spread constraints of the pods. */
-  readonly topologySpreadConstraints?: readonly MySQLClusterSpecOverridesItemPodTopologySpreadConstraintsItem[];
-  /** PriorityClass of the pods. */
-  readonly priorityClassName?: string;
-  /** Scheduler of the pods. */
-  readonly schedulerName?: string;
-  /** Environment variables of the pod's main container. */
-  readonly env?: readonly MySQLClusterSpecOverridesItemPodEnvItem[];
-  /** RuntimeClass of the pods. */
-  readonly runtimeClassName?: string;
-  /** ServiceAccount for the pods instead of the generated one, for example for workload identity. It is bound to the Role <cluster>. */
-  readonly serviceAccountName?: string;
-  /** Pod security context. Each field overrides Porpoise's default. The user ID is immutable. */
-  readonly securityContext?: Readonly<Record<string, unknown>>;
-  /** Security context of the pod's main container. Each field overrides Porpoise's default. */
-  readonly containerSecurityContext?: Readonly<Record<string, unknown>>;
-  /** ConfigMaps and Secrets whose keys become environment variables of the pod's main container. */
-  readonly envFrom?: readonly Readonly<Record<string, unknown>>[];
-  /** Init containers, which run in order before MySQL starts. */
-  readonly initContainers?: readonly MySQLClusterSpecOverridesItemPodInitContainersItem[];
-  /** Sidecar containers. They do not affect whether the instance counts as ready. */
-  readonly sidecars?: readonly MySQLClusterSpecOverridesItemPodSidecarsItem[];
-  /** Additional pod volumes. */
-  readonly volumes?: readonly MySQLClusterSpecOverridesItemPodVolumesItem[];
-  /** Additional volume mounts of the pod's main container. */
-  readonly volumeMounts?: readonly MySQLClusterSpecOverridesItemPodVolumeMountsItem[];
-  /** DNS configuration, as in a pod spec. */
-  readonly dnsConfig?: Readonly<Record<string, unknown>>;
-  /** Lifecycle hooks (postStart and preStop) of the pod's main container. */
-  readonly lifecycle?: MySQLClusterSpecOverridesItemPodLifecycle;
-  /** Whether two of these pods may share a node. */
-  readonly antiAffinity?: "none" | "preferred" | "required";
-  /** Node label that defines the topology domains, such as nodes or zones. */
-  readonly topologyKey?: string;
-  /** How long a pod may take to shut down cleanly before it is killed. */
-  readonly terminationGracePeriodSeconds?: number;
-}
+export type MySQLClusterSpecOverridesItemPod = MySQLClusterSpecWitnessPod;
 
 export interface MySQLClusterSpecOverridesItem {
   /** Ordinals of the instances to which the override applies. 0 is <cluster>-0. */
@@ -910,11 +603,11 @@ export interface MySQLClusterSpecOverridesItem {
   /** Preference for becoming primary. Defaults to 50. After all instances have been healthy for ten minutes, Porpoise switches over to the instance with the highest weight. An instance with weight 0 is primary only while no other instance can be. */
   readonly weight?: number;
   /** CPU and memory of the selected instances. */
-  readonly resources?: MySQLClusterSpecOverridesItemResources;
+  readonly resources?: MySQLClusterSpecWitnessResources;
   /** Data volumes of the selected instances. */
   readonly storage?: MySQLClusterSpecOverridesItemStorage;
   /** Pod settings of the selected instances. */
-  readonly pod?: MySQLClusterSpecOverridesItemPod;
+  readonly pod?: MySQLClusterSpecWitnessPod;
 }
 
 /** How changes that require a restart are rolled out. */
@@ -943,180 +636,34 @@ export interface MySQLClusterSpecProxyCheck {
   readonly rise?: number;
 }
 
-/** The proxy's Service, <cluster>-proxy. */
-export interface MySQLClusterSpecProxyService {
-  /** Type of the Service. Default: "ClusterIP". */
-  readonly type?: "ClusterIP" | "NodePort" | "LoadBalancer";
-  /** Annotations added to the Service, for example to configure a load balancer. */
-  readonly annotations?: Readonly<Record<string, string>>;
-  /** Labels added to the Service. */
-  readonly labels?: Readonly<Record<string, string>>;
-  /** Service port for the MySQL protocol. Defaults to 3306. */
-  readonly port?: number;
-  /** Node port, for types NodePort and LoadBalancer. If unset, Kubernetes allocates one. */
-  readonly nodePort?: number;
-  /** Load balancer implementation that handles the Service, for type LoadBalancer. */
-  readonly loadBalancerClass?: string;
-  /** Client networks that may connect, such as 10.0.0.0/8, for type LoadBalancer. Defaults to all networks. */
-  readonly sourceRanges?: readonly string[];
-  /** Local preserves the client's IP address and routes only to pods on the node that received the connection. */
-  readonly externalTrafficPolicy?: "Cluster" | "Local";
-  /** Local routes only to pods on the client's node. */
-  readonly internalTrafficPolicy?: "Cluster" | "Local";
-  /** Whether the Service is single-stack or dual-stack. */
-  readonly ipFamilyPolicy?: "SingleStack" | "PreferDualStack" | "RequireDualStack";
-  /** IP families of the Service: IPv4, IPv6 or both. The first entry is immutable. If unset, Kubernetes chooses. */
-  readonly ipFamilies?: readonly ("IPv4" | "IPv6")[];
-}
+export type MySQLClusterSpecProxyService = MySQLClusterSpecServicesPrimary;
 
-/** Resource requests of each pod. */
-export interface MySQLClusterSpecProxyResourcesRequests {
-  /** CPU cores, such as 4 or 500m. */
-  readonly cpu?: number | string;
-  /** Memory, such as 16Gi. */
-  readonly memory?: number | string;
-  /** Ephemeral storage on the node, such as 2Gi. */
-  readonly "ephemeral-storage"?: number | string;
-}
+export type MySQLClusterSpecProxyResourcesRequests = MySQLClusterSpecWitnessResourcesRequests;
 
-/** Resource limits of each pod. */
-export interface MySQLClusterSpecProxyResourcesLimits {
-  /** CPU cores, such as 4 or 500m. */
-  readonly cpu?: number | string;
-  /** Memory, such as 16Gi. */
-  readonly memory?: number | string;
-  /** Ephemeral storage on the node, such as 2Gi. */
-  readonly "ephemeral-storage"?: number | string;
-}
+export type MySQLClusterSpecProxyResourcesLimits = MySQLClusterSpecWitnessResourcesRequests;
 
-/** CPU and memory of each proxy pod. */
-export interface MySQLClusterSpecProxyResources {
-  /** Resource requests of each pod. */
-  readonly requests?: MySQLClusterSpecProxyResourcesRequests;
-  /** Resource limits of each pod. */
-  readonly limits?: MySQLClusterSpecProxyResourcesLimits;
-}
+export type MySQLClusterSpecProxyResources = MySQLClusterSpecWitnessResources;
 
-/** Affinity rules, added to those that antiAffinity generates. */
-export interface MySQLClusterSpecProxyPodAffinity {
-  /** Same as the field of this name in a pod spec. */
-  readonly nodeAffinity?: Readonly<Record<string, unknown>>;
-  /** Same as the field of this name in a pod spec. */
-  readonly podAffinity?: Readonly<Record<string, unknown>>;
-  /** Same as the field of this name in a pod spec. */
-  readonly podAntiAffinity?: Readonly<Record<string, unknown>>;
-}
+export type MySQLClusterSpecProxyPodAffinity = MySQLClusterSpecPodAffinity;
 
-export interface MySQLClusterSpecProxyPodTolerationsItem {
-  /** Key of the taint. If unset, all keys match. */
-  readonly key?: string;
-  /** Equal or Exists. Exists matches any value. */
-  readonly operator?: "Exists" | "Equal";
-  /** Value of the taint. */
-  readonly value?: string;
-  /** Effect of the taint. If unset, all effects match. */
-  readonly effect?: "NoSchedule" | "PreferNoSchedule" | "NoExecute";
-  /** How long NoExecute is tolerated. */
-  readonly tolerationSeconds?: number;
-}
+export type MySQLClusterSpecProxyPodTolerationsItem = MySQLClusterSpecPodTolerationsItem;
 
-export interface MySQLClusterSpecProxyPodTopologySpreadConstraintsItem {
-  /** Maximum difference in the number of pods between two topology domains. */
-  readonly maxSkew: number;
-  /** Node label that defines the topology domains, such as nodes or zones. */
-  readonly topologyKey: string;
-  /** What to do when the constraint cannot be met. */
-  readonly whenUnsatisfiable: "DoNotSchedule" | "ScheduleAnyway";
-}
+export type MySQLClusterSpecProxyPodTopologySpreadConstraintsItem =
+  MySQLClusterSpecPodTopologySpreadConstraintsItem;
 
-export interface MySQLClusterSpecProxyPodEnvItem {
-  /** Name of the variable. */
-  readonly name: string;
-  /** Value of the variable. */
-  readonly value?: string;
-  /** Source of the variable's value, as in a pod spec. */
-  readonly valueFrom?: Readonly<Record<string, unknown>>;
-}
+export type MySQLClusterSpecProxyPodEnvItem = MySQLClusterSpecPodEnvItem;
 
-export interface MySQLClusterSpecProxyPodInitContainersItem {
-  /** Name of the container. */
-  readonly name: string;
-}
+export type MySQLClusterSpecProxyPodInitContainersItem = MySQLClusterSpecPodInitContainersItem;
 
-export interface MySQLClusterSpecProxyPodSidecarsItem {
-  /** Name of the container. */
-  readonly name: string;
-}
+export type MySQLClusterSpecProxyPodSidecarsItem = MySQLClusterSpecPodInitContainersItem;
 
-export interface MySQLClusterSpecProxyPodVolumesItem {
-  /** Name of the volume. */
-  readonly name: string;
-}
+export type MySQLClusterSpecProxyPodVolumesItem = MySQLClusterSpecPodVolumesItem;
 
-export interface MySQLClusterSpecProxyPodVolumeMountsItem {
-  /** Name of the volume. */
-  readonly name: string;
-  /** Directory in the container. */
-  readonly mountPath: string;
-}
+export type MySQLClusterSpecProxyPodVolumeMountsItem = MySQLClusterSpecPodVolumeMountsItem;
 
-/** Lifecycle hooks (postStart and preStop) of the pod's main container. */
-export interface MySQLClusterSpecProxyPodLifecycle {
-  /** Same as the field of this name in a pod spec. */
-  readonly postStart?: Readonly<Record<string, unknown>>;
-  /** Same as the field of this name in a pod spec. */
-  readonly preStop?: Readonly<Record<string, unknown>>;
-}
+export type MySQLClusterSpecProxyPodLifecycle = MySQLClusterSpecPodLifecycle;
 
-/** Settings of the proxy pods. */
-export interface MySQLClusterSpecProxyPod {
-  /** Labels added to the pods. */
-  readonly labels?: Readonly<Record<string, string>>;
-  /** Annotations added to the pods. */
-  readonly annotations?: Readonly<Record<string, string>>;
-  /** Affinity rules, added to those that antiAffinity generates. */
-  readonly affinity?: MySQLClusterSpecProxyPodAffinity;
-  /** Labels a node must have. */
-  readonly nodeSelector?: Readonly<Record<string, string>>;
-  /** Taints of nodes that the pods tolerate. */
-  readonly tolerations?: readonly MySQLClusterSpecProxyPodTolerationsItem[];
-  /** Topology spread constraints of the pods. */
-  readonly topologySpreadConstraints?: readonly MySQLClusterSpecProxyPodTopologySpreadConstraintsItem[];
-  /** PriorityClass of the pods. */
-  readonly priorityClassName?: string;
-  /** Scheduler of the pods. */
-  readonly schedulerName?: string;
-  /** Environment variables of the pod's main container. */
-  readonly env?: readonly MySQLClusterSpecProxyPodEnvItem[];
-  /** RuntimeClass of the pods. */
-  readonly runtimeClassName?: string;
-  /** ServiceAccount for the pods instead of the generated one, for example for workload identity. It is bound to the Role <cluster>. */
-  readonly serviceAccountName?: string;
-  /** Pod security context. Each field overrides Porpoise's default. The user ID is immutable. */
-  readonly securityContext?: Readonly<Record<string, unknown>>;
-  /** Security context of the pod's main container. Each field overrides Porpoise's default. */
-  readonly containerSecurityContext?: Readonly<Record<string, unknown>>;
-  /** ConfigMaps and Secrets whose keys become environment variables of the pod's main container. */
-  readonly envFrom?: readonly Readonly<Record<string, unknown>>[];
-  /** Init containers, which run in order before MySQL starts. */
-  readonly initContainers?: readonly MySQLClusterSpecProxyPodInitContainersItem[];
-  /** Sidecar containers. They do not affect whether the instance counts as ready. */
-  readonly sidecars?: readonly MySQLClusterSpecProxyPodSidecarsItem[];
-  /** Additional pod volumes. */
-  readonly volumes?: readonly MySQLClusterSpecProxyPodVolumesItem[];
-  /** Additional volume mounts of the pod's main container. */
-  readonly volumeMounts?: readonly MySQLClusterSpecProxyPodVolumeMountsItem[];
-  /** DNS configuration, as in a pod spec. */
-  readonly dnsConfig?: Readonly<Record<string, unknown>>;
-  /** Lifecycle hooks (postStart and preStop) of the pod's main container. */
-  readonly lifecycle?: MySQLClusterSpecProxyPodLifecycle;
-  /** Whether two of these pods may share a node. */
-  readonly antiAffinity?: "none" | "preferred" | "required";
-  /** Node label that defines the topology domains, such as nodes or zones. */
-  readonly topologyKey?: string;
-  /** How long a pod may take to shut down cleanly before it is killed. */
-  readonly terminationGracePeriodSeconds?: number;
-}
+export type MySQLClusterSpecProxyPod = MySQLClusterSpecWitnessPod;
 
 /** Deploys a proxy in front of the cluster and routes the Service <cluster> to it. Ports: 3306 for writes, 3307 for reads, 3308 for read/write splitting (router, proxysql) and 3309 for writes with the PROXY protocol (haproxy, router). See docs/proxies.md. */
 export interface MySQLClusterSpecProxy {
@@ -1133,11 +680,11 @@ export interface MySQLClusterSpecProxy {
   /** Maximum number of connections per proxy pod and port. Defaults to 4000. */
   readonly maxConnections?: number;
   /** The proxy's Service, <cluster>-proxy. */
-  readonly service?: MySQLClusterSpecProxyService;
+  readonly service?: MySQLClusterSpecServicesPrimary;
   /** CPU and memory of each proxy pod. */
-  readonly resources?: MySQLClusterSpecProxyResources;
+  readonly resources?: MySQLClusterSpecWitnessResources;
   /** Settings of the proxy pods. */
-  readonly pod?: MySQLClusterSpecProxyPod;
+  readonly pod?: MySQLClusterSpecWitnessPod;
 }
 
 /** The cert-manager issuer that signs the server certificate. The certificate covers only sans if that is set, and otherwise all names of the cluster's Services. Setting this field for the first time causes a rolling restart. */
@@ -1216,22 +763,11 @@ export interface MySQLClusterSpecEncryption {
   readonly binlog?: boolean;
 }
 
-export interface MySQLClusterSpecKeyProviderSidecarsItem {
-  /** Name of the container. */
-  readonly name: string;
-}
+export type MySQLClusterSpecKeyProviderSidecarsItem = MySQLClusterSpecPodInitContainersItem;
 
-export interface MySQLClusterSpecKeyProviderVolumesItem {
-  /** Name of the volume. */
-  readonly name: string;
-}
+export type MySQLClusterSpecKeyProviderVolumesItem = MySQLClusterSpecPodVolumesItem;
 
-export interface MySQLClusterSpecKeyProviderVolumeMountsItem {
-  /** Name of the volume. */
-  readonly name: string;
-  /** Directory in the container. */
-  readonly mountPath: string;
-}
+export type MySQLClusterSpecKeyProviderVolumeMountsItem = MySQLClusterSpecPodVolumeMountsItem;
 
 /** Settings with which Vault Agent or a secrets CSI driver provides the files in encryption.keyring.file and backup.encryption.file. They are added to every pod that reads one of those files. */
 export interface MySQLClusterSpecKeyProvider {
@@ -1240,11 +776,11 @@ export interface MySQLClusterSpecKeyProvider {
   /** Annotations added to the pods. */
   readonly annotations?: Readonly<Record<string, string>>;
   /** Containers that write the files. They start before the pod's main container and stop after it. */
-  readonly sidecars?: readonly MySQLClusterSpecKeyProviderSidecarsItem[];
+  readonly sidecars?: readonly MySQLClusterSpecPodInitContainersItem[];
   /** Additional pod volumes. */
-  readonly volumes?: readonly MySQLClusterSpecKeyProviderVolumesItem[];
+  readonly volumes?: readonly MySQLClusterSpecPodVolumesItem[];
   /** Additional volume mounts of the pod's main container. */
-  readonly volumeMounts?: readonly MySQLClusterSpecKeyProviderVolumeMountsItem[];
+  readonly volumeMounts?: readonly MySQLClusterSpecPodVolumeMountsItem[];
 }
 
 export interface MySQLClusterSpecBootstrapInitSqlFromItem {
@@ -1369,38 +905,11 @@ export interface MySQLClusterSpecBootstrap {
   readonly clone?: MySQLClusterSpecBootstrapClone;
 }
 
-export interface MySQLClusterSpecReplicaOfEndpointsItem {
-  /** Host name or address. */
-  readonly host: string;
-  /** MySQL port. Defaults to 3306. */
-  readonly port?: number;
-  /** Priority of the endpoint. The reachable endpoint with the highest weight is used. Defaults to 50. */
-  readonly weight?: number;
-}
+export type MySQLClusterSpecReplicaOfEndpointsItem = MySQLClusterSpecBootstrapCloneEndpointsItem;
 
-/** TLS settings for connections to the source servers. */
-export interface MySQLClusterSpecReplicaOfTls {
-  /** required, the default, needs TLS 1.2 or later. legacy also accepts TLS 1.0, TLS 1.1 and weak keys. disabled sends all data unencrypted and ignores verify. Applies only to an external server. */
-  readonly mode?: "required" | "legacy" | "disabled";
-  /** identity verifies the certificate and the host name. ca verifies only the certificate. none encrypts without verification. Default: "identity". */
-  readonly verify?: "identity" | "ca" | "none";
-  /** Name of a Secret with ca.crt. Defaults to the public certificate authorities. */
-  readonly caSecretName?: string;
-}
+export type MySQLClusterSpecReplicaOfTls = MySQLClusterSpecBootstrapCloneTls;
 
-/** Objects of an external server that are neither copied nor replicated. Each entry is database.name, without quotes or wildcards. */
-export interface MySQLClusterSpecReplicaOfExclude {
-  /** Tables to exclude, together with their triggers. */
-  readonly tables?: readonly string[];
-  /** Views to exclude. */
-  readonly views?: readonly string[];
-  /** Stored procedures and functions to exclude. */
-  readonly routines?: readonly string[];
-  /** Triggers to exclude. */
-  readonly triggers?: readonly string[];
-  /** Scheduled events to exclude. */
-  readonly events?: readonly string[];
-}
+export type MySQLClusterSpecReplicaOfExclude = MySQLClusterSpecBootstrapCloneExclude;
 
 /** Makes this cluster a read-only replica cluster, for disaster recovery or migration. Moving replicaOf from one cluster to the other swaps their roles; a promote operation does this in one step. With endpoints and no clusterId, the cluster copies an external server and replicates from it until it is promoted. */
 export interface MySQLClusterSpecReplicaOf {
@@ -1409,17 +918,17 @@ export interface MySQLClusterSpecReplicaOf {
   /** Namespace of the source cluster, if different. Its trustedNamespaces must list this namespace; allowedNamespaces is sufficient if you are allowed to edit the source cluster. */
   readonly namespace?: string;
   /** Addresses of external source servers, instead of cluster. Requires secretName. */
-  readonly endpoints?: readonly MySQLClusterSpecReplicaOfEndpointsItem[];
+  readonly endpoints?: readonly MySQLClusterSpecBootstrapCloneEndpointsItem[];
   /** Name of a Secret with the username and password of a replication account on the source. */
   readonly secretName?: string;
   /** TLS settings for connections to the source servers. */
-  readonly tls?: MySQLClusterSpecReplicaOfTls;
+  readonly tls?: MySQLClusterSpecBootstrapCloneTls;
   /** Databases to copy from an external server. Defaults to all databases. */
   readonly databases?: readonly string[];
   /** Accounts to copy from an external server, such as api@%. */
   readonly users?: readonly string[];
   /** Objects of an external server that are neither copied nor replicated. Each entry is database.name, without quotes or wildcards. */
-  readonly exclude?: MySQLClusterSpecReplicaOfExclude;
+  readonly exclude?: MySQLClusterSpecBootstrapCloneExclude;
   /** Runs the preflight check of an external server and stops before any data is copied. Remove it to start the copy. It has no effect after the copy. */
   readonly checkOnly?: boolean;
   /** The status.clusterId of a source MySQLCluster in another Kubernetes cluster. endpoints must route to its primary. Without endpoints, this cluster replicates only from store. */
@@ -1559,131 +1068,31 @@ export interface MySQLClusterSpecBackupScratch {
   readonly storageClass?: string;
 }
 
-/** Affinity rules, added to those that antiAffinity generates. */
-export interface MySQLClusterSpecBackupJobPodAffinity {
-  /** Same as the field of this name in a pod spec. */
-  readonly nodeAffinity?: Readonly<Record<string, unknown>>;
-  /** Same as the field of this name in a pod spec. */
-  readonly podAffinity?: Readonly<Record<string, unknown>>;
-  /** Same as the field of this name in a pod spec. */
-  readonly podAntiAffinity?: Readonly<Record<string, unknown>>;
-}
+export type MySQLClusterSpecBackupJobPodAffinity = MySQLClusterSpecPodAffinity;
 
-export interface MySQLClusterSpecBackupJobPodTolerationsItem {
-  /** Key of the taint. If unset, all keys match. */
-  readonly key?: string;
-  /** Equal or Exists. Exists matches any value. */
-  readonly operator?: "Exists" | "Equal";
-  /** Value of the taint. */
-  readonly value?: string;
-  /** Effect of the taint. If unset, all effects match. */
-  readonly effect?: "NoSchedule" | "PreferNoSchedule" | "NoExecute";
-  /** How long NoExecute is tolerated. */
-  readonly tolerationSeconds?: number;
-}
+export type MySQLClusterSpecBackupJobPodTolerationsItem = MySQLClusterSpecPodTolerationsItem;
 
-export interface MySQLClusterSpecBackupJobPodTopologySpreadConstraintsItem {
-  /** Maximum difference in the number of pods between two topology domains. */
-  readonly maxSkew: number;
-  /** Node label that defines the topology domains, such as nodes or zones. */
-  readonly topologyKey: string;
-  /** What to do when the constraint cannot be met. */
-  readonly whenUnsatisfiable: "DoNotSchedule" | "ScheduleAnyway";
-}
+export type MySQLClusterSpecBackupJobPodTopologySpreadConstraintsItem =
+  MySQLClusterSpecPodTopologySpreadConstraintsItem;
 
-export interface MySQLClusterSpecBackupJobPodEnvItem {
-  /** Name of the variable. */
-  readonly name: string;
-  /** Value of the variable. */
-  readonly value?: string;
-  /** Source of the variable's value, as in a pod spec. */
-  readonly valueFrom?: Readonly<Record<string, unknown>>;
-}
+export type MySQLClusterSpecBackupJobPodEnvItem = MySQLClusterSpecPodEnvItem;
 
-export interface MySQLClusterSpecBackupJobPodInitContainersItem {
-  /** Name of the container. */
-  readonly name: string;
-}
+export type MySQLClusterSpecBackupJobPodInitContainersItem = MySQLClusterSpecPodInitContainersItem;
 
-export interface MySQLClusterSpecBackupJobPodSidecarsItem {
-  /** Name of the container. */
-  readonly name: string;
-}
+export type MySQLClusterSpecBackupJobPodSidecarsItem = MySQLClusterSpecPodInitContainersItem;
 
-export interface MySQLClusterSpecBackupJobPodVolumesItem {
-  /** Name of the volume. */
-  readonly name: string;
-}
+export type MySQLClusterSpecBackupJobPodVolumesItem = MySQLClusterSpecPodVolumesItem;
 
-export interface MySQLClusterSpecBackupJobPodVolumeMountsItem {
-  /** Name of the volume. */
-  readonly name: string;
-  /** Directory in the container. */
-  readonly mountPath: string;
-}
+export type MySQLClusterSpecBackupJobPodVolumeMountsItem = MySQLClusterSpecPodVolumeMountsItem;
 
-/** Lifecycle hooks (postStart and preStop) of the pod's main container. */
-export interface MySQLClusterSpecBackupJobPodLifecycle {
-  /** Same as the field of this name in a pod spec. */
-  readonly postStart?: Readonly<Record<string, unknown>>;
-  /** Same as the field of this name in a pod spec. */
-  readonly preStop?: Readonly<Record<string, unknown>>;
-}
+export type MySQLClusterSpecBackupJobPodLifecycle = MySQLClusterSpecPodLifecycle;
 
-/** Settings of the Jobs' pods. If unset, nodeSelector, tolerations, priorityClassName, schedulerName, runtimeClassName, dnsConfig and securityContext are inherited from spec.pod. */
-export interface MySQLClusterSpecBackupJobPod {
-  /** Labels added to the pods. */
-  readonly labels?: Readonly<Record<string, string>>;
-  /** Annotations added to the pods. */
-  readonly annotations?: Readonly<Record<string, string>>;
-  /** Affinity rules, added to those that antiAffinity generates. */
-  readonly affinity?: MySQLClusterSpecBackupJobPodAffinity;
-  /** Labels a node must have. */
-  readonly nodeSelector?: Readonly<Record<string, string>>;
-  /** Taints of nodes that the pods tolerate. */
-  readonly tolerations?: readonly MySQLClusterSpecBackupJobPodTolerationsItem[];
-  /** Topology spread constraints of the pods. */
-  readonly topologySpreadConstraints?: readonly MySQLClusterSpecBackupJobPodTopologySpreadConstraintsItem[];
-  /** PriorityClass of the pods. */
-  readonly priorityClassName?: string;
-  /** Scheduler of the pods. */
-  readonly schedulerName?: string;
-  /** Environment variables of the pod's main container. */
-  readonly env?: readonly MySQLClusterSpecBackupJobPodEnvItem[];
-  /** RuntimeClass of the pods. */
-  readonly runtimeClassName?: string;
-  /** ServiceAccount for the pods instead of the generated one, for example for workload identity. It is bound to the Role <cluster>. */
-  readonly serviceAccountName?: string;
-  /** Pod security context. Each field overrides Porpoise's default. The user ID is immutable. */
-  readonly securityContext?: Readonly<Record<string, unknown>>;
-  /** Security context of the pod's main container. Each field overrides Porpoise's default. */
-  readonly containerSecurityContext?: Readonly<Record<string, unknown>>;
-  /** ConfigMaps and Secrets whose keys become environment variables of the pod's main container. */
-  readonly envFrom?: readonly Readonly<Record<string, unknown>>[];
-  /** Init containers, which run in order before MySQL starts. */
-  readonly initContainers?: readonly MySQLClusterSpecBackupJobPodInitContainersItem[];
-  /** Sidecar containers. They do not affect whether the instance counts as ready. */
-  readonly sidecars?: readonly MySQLClusterSpecBackupJobPodSidecarsItem[];
-  /** Additional pod volumes. */
-  readonly volumes?: readonly MySQLClusterSpecBackupJobPodVolumesItem[];
-  /** Additional volume mounts of the pod's main container. */
-  readonly volumeMounts?: readonly MySQLClusterSpecBackupJobPodVolumeMountsItem[];
-  /** DNS configuration, as in a pod spec. */
-  readonly dnsConfig?: Readonly<Record<string, unknown>>;
-  /** Lifecycle hooks (postStart and preStop) of the pod's main container. */
-  readonly lifecycle?: MySQLClusterSpecBackupJobPodLifecycle;
-  /** Whether two of these pods may share a node. */
-  readonly antiAffinity?: "none" | "preferred" | "required";
-  /** Node label that defines the topology domains, such as nodes or zones. */
-  readonly topologyKey?: string;
-  /** How long a pod may take to shut down cleanly before it is killed. */
-  readonly terminationGracePeriodSeconds?: number;
-}
+export type MySQLClusterSpecBackupJobPod = MySQLClusterSpecWitnessPod;
 
 /** Settings of the backup Jobs. */
 export interface MySQLClusterSpecBackupJob {
   /** Settings of the Jobs' pods. If unset, nodeSelector, tolerations, priorityClassName, schedulerName, runtimeClassName, dnsConfig and securityContext are inherited from spec.pod. */
-  readonly pod?: MySQLClusterSpecBackupJobPod;
+  readonly pod?: MySQLClusterSpecWitnessPod;
   /** Time limit after which a backup fails, such as 6h. If unset, a backup runs for as long as it makes progress. */
   readonly deadline?: string;
   /** Number of retries for a failed backup, with exponential backoff. Defaults to 0. */
@@ -1716,33 +1125,11 @@ export interface MySQLClusterSpecBackup {
   readonly job?: MySQLClusterSpecBackupJob;
 }
 
-/** Resource requests of each pod. */
-export interface MySQLClusterSpecMonitoringExporterResourcesRequests {
-  /** CPU cores, such as 4 or 500m. */
-  readonly cpu?: number | string;
-  /** Memory, such as 16Gi. */
-  readonly memory?: number | string;
-  /** Ephemeral storage on the node, such as 2Gi. */
-  readonly "ephemeral-storage"?: number | string;
-}
+export type MySQLClusterSpecMonitoringExporterResourcesRequests = MySQLClusterSpecWitnessResourcesRequests;
 
-/** Resource limits of each pod. */
-export interface MySQLClusterSpecMonitoringExporterResourcesLimits {
-  /** CPU cores, such as 4 or 500m. */
-  readonly cpu?: number | string;
-  /** Memory, such as 16Gi. */
-  readonly memory?: number | string;
-  /** Ephemeral storage on the node, such as 2Gi. */
-  readonly "ephemeral-storage"?: number | string;
-}
+export type MySQLClusterSpecMonitoringExporterResourcesLimits = MySQLClusterSpecWitnessResourcesRequests;
 
-/** CPU and memory of the exporter. */
-export interface MySQLClusterSpecMonitoringExporterResources {
-  /** Resource requests of each pod. */
-  readonly requests?: MySQLClusterSpecMonitoringExporterResourcesRequests;
-  /** Resource limits of each pod. */
-  readonly limits?: MySQLClusterSpecMonitoringExporterResourcesLimits;
-}
+export type MySQLClusterSpecMonitoringExporterResources = MySQLClusterSpecWitnessResources;
 
 /** Settings of mysqld_exporter, which runs in a separate pod. */
 export interface MySQLClusterSpecMonitoringExporter {
@@ -1755,7 +1142,7 @@ export interface MySQLClusterSpecMonitoringExporter {
   /** Overrides the default image. */
   readonly image?: string;
   /** CPU and memory of the exporter. */
-  readonly resources?: MySQLClusterSpecMonitoringExporterResources;
+  readonly resources?: MySQLClusterSpecWitnessResources;
 }
 
 /** PodMonitor for the Prometheus Operator. */
@@ -1786,14 +1173,7 @@ export interface MySQLClusterSpecMonitoringAlerts {
   readonly runbookUrl?: string;
 }
 
-export interface MySQLClusterSpecMonitoringQueriesFromItem {
-  /** Name of a ConfigMap in the same namespace. */
-  readonly configMap?: string;
-  /** Name of a Secret in the same namespace, instead of configMap. */
-  readonly secret?: string;
-  /** Key to read. Defaults to all keys, in alphabetical order. */
-  readonly key?: string;
-}
+export type MySQLClusterSpecMonitoringQueriesFromItem = MySQLClusterSpecConfigFromItem;
 
 /** Prometheus monitoring: a MySQL exporter in a separate pod, alerts and dashboards. An empty object ({}) enables all of them. The agents always expose their own metrics. */
 export interface MySQLClusterSpecMonitoring {
@@ -1808,7 +1188,7 @@ export interface MySQLClusterSpecMonitoring {
   /** Alerting rules, in the PrometheusRule <cluster>. Its labels default to podMonitor.labels. */
   readonly alerts?: MySQLClusterSpecMonitoringAlerts;
   /** Files with custom queries whose results are exported as metrics. The queries run on a replica. Anyone who can edit these files can read the cluster's data. */
-  readonly queriesFrom?: readonly MySQLClusterSpecMonitoringQueriesFromItem[];
+  readonly queriesFrom?: readonly MySQLClusterSpecConfigFromItem[];
 }
 
 /** The binary logs on each instance's data volume. */
@@ -1825,33 +1205,11 @@ export interface MySQLClusterSpecLogsSlow {
   readonly over?: string;
 }
 
-/** Resource requests of each pod. */
-export interface MySQLClusterSpecLogsResourcesRequests {
-  /** CPU cores, such as 4 or 500m. */
-  readonly cpu?: number | string;
-  /** Memory, such as 16Gi. */
-  readonly memory?: number | string;
-  /** Ephemeral storage on the node, such as 2Gi. */
-  readonly "ephemeral-storage"?: number | string;
-}
+export type MySQLClusterSpecLogsResourcesRequests = MySQLClusterSpecWitnessResourcesRequests;
 
-/** Resource limits of each pod. */
-export interface MySQLClusterSpecLogsResourcesLimits {
-  /** CPU cores, such as 4 or 500m. */
-  readonly cpu?: number | string;
-  /** Memory, such as 16Gi. */
-  readonly memory?: number | string;
-  /** Ephemeral storage on the node, such as 2Gi. */
-  readonly "ephemeral-storage"?: number | string;
-}
+export type MySQLClusterSpecLogsResourcesLimits = MySQLClusterSpecWitnessResourcesRequests;
 
-/** Do not set this field. Admission rejects any request or limit in it, because no separate container collects the logs. */
-export interface MySQLClusterSpecLogsResources {
-  /** Resource requests of each pod. */
-  readonly requests?: MySQLClusterSpecLogsResourcesRequests;
-  /** Resource limits of each pod. */
-  readonly limits?: MySQLClusterSpecLogsResourcesLimits;
-}
+export type MySQLClusterSpecLogsResources = MySQLClusterSpecWitnessResources;
 
 /** MySQL logs that the pods write to standard output, in addition to Porpoise's own log, and the size of the binary logs. */
 export interface MySQLClusterSpecLogs {
@@ -1870,7 +1228,7 @@ export interface MySQLClusterSpecLogs {
   /** Log format. json writes one object per line. text prefixes each line with the log's name. Defaults to json if slow, general or audit is enabled. */
   readonly format?: "json" | "text";
   /** Do not set this field. Admission rejects any request or limit in it, because no separate container collects the logs. */
-  readonly resources?: MySQLClusterSpecLogsResources;
+  readonly resources?: MySQLClusterSpecWitnessResources;
 }
 
 export interface MySQLClusterSpecNetworkPolicyClientsItem {
@@ -1882,14 +1240,7 @@ export interface MySQLClusterSpecNetworkPolicyClientsItem {
   readonly ipBlock?: Readonly<Record<string, unknown>>;
 }
 
-export interface MySQLClusterSpecNetworkPolicyMonitoringItem {
-  /** Selects pods by label. */
-  readonly podSelector?: Readonly<Record<string, unknown>>;
-  /** Selects namespaces by label. */
-  readonly namespaceSelector?: Readonly<Record<string, unknown>>;
-  /** Selects IP address ranges. */
-  readonly ipBlock?: Readonly<Record<string, unknown>>;
-}
+export type MySQLClusterSpecNetworkPolicyMonitoringItem = MySQLClusterSpecNetworkPolicyClientsItem;
 
 /** Creates a NetworkPolicy for the pods, which restricts the agents' port to members and the controller. Disabled if unset. */
 export interface MySQLClusterSpecNetworkPolicy {
@@ -1898,7 +1249,7 @@ export interface MySQLClusterSpecNetworkPolicy {
   /** Sources that may connect to MySQL, in the format of a NetworkPolicy's from field. Defaults to all sources. */
   readonly clients?: readonly MySQLClusterSpecNetworkPolicyClientsItem[];
   /** Sources that may access the metrics and health port (8080). Defaults to all sources. */
-  readonly monitoring?: readonly MySQLClusterSpecNetworkPolicyMonitoringItem[];
+  readonly monitoring?: readonly MySQLClusterSpecNetworkPolicyClientsItem[];
 }
 
 /** Settings of the PodDisruptionBudget. */

@@ -29,12 +29,17 @@ export function renderCrdTypes(crd: CrdManifest, source: string): string {
   return out.join("\n");
 }
 
-function writeInterface(out: string[], name: string, schema: CrdSchema): void {
+/** A shape that the schema repeats is declared once. Returns the name of that declaration. */
+function writeInterface(out: string[], name: string, schema: CrdSchema): string {
   const lines = Object.entries(schema.properties ?? {}).map(([field, property]) => {
     const optional = schema.required?.includes(field) === true ? "" : "?";
     return `${renderComment(property)}  readonly ${renderKey(field)}${optional}: ${renderType(out, name + toPascalCase(field), property)};`;
   });
-  out.push(`${renderComment(schema, "")}export interface ${name} {\n${lines.join("\n")}\n}\n`);
+  const body = ` {\n${lines.join("\n")}\n}\n`;
+  const first = /export interface (\w+)/.exec(out.find((text) => text.endsWith(body)) ?? "")?.[1];
+  const declaration = `${renderComment(schema, "")}export interface ${name}${body}`;
+  out.push(first === undefined ? declaration : `export type ${name} = ${first};\n`);
+  return first ?? name;
 }
 
 /** Writes the variant of an interface in which every field with a default is required. */
@@ -74,10 +79,7 @@ function renderType(out: string[], name: string, schema: CrdSchema): string {
 }
 
 function renderObjectType(out: string[], name: string, schema: CrdSchema): string {
-  if (schema.properties !== undefined) {
-    writeInterface(out, name, schema);
-    return name;
-  }
+  if (schema.properties !== undefined) return writeInterface(out, name, schema);
   return `Readonly<Record<string, ${renderType(out, `${name}Value`, schema.additionalProperties ?? {})}>>`;
 }
 
