@@ -163,8 +163,8 @@ test-backup-faults: $(DEPS) ## Inject faults during backups, restores and archiv
 test-proxy-faults: $(DEPS) ## Inject member and proxy faults, with eight client drivers per proxy ## N=50 PROXY=haproxy,router (or proxysql) SEED= FROM= FAULT= TOPOLOGY=
 	@N=$(N) SEED=$(SEED) FROM=$(FROM) FAULT=$(FAULT) PROXY=$(PROXY) TOPOLOGY=$(TOPOLOGY) $(TSX) test/faults/proxy/main.ts
 
-test-sweep: $(DEPS) ## Check that no MySQL option that admission accepts can stop a cluster ## N=groups SEED= ONLY=option,option WAY=online MINUTES=4 RESUME=1
-	@SEED=$(SEED) N=$(N) ONLY=$(ONLY) WAY=$(WAY) GROUP=$(GROUP) MINUTES=$(MINUTES) RESUME=$(RESUME) $(TSX) test/faults/options/main.ts
+test-sweep: $(DEPS) ## Check that no MySQL option that admission accepts can stop a cluster ## N=groups SEED= ONLY=option,option SWEEP_MODE=online MINUTES=4 RESUME=1
+	@SEED=$(SEED) N=$(N) ONLY=$(ONLY) SWEEP_MODE=$(SWEEP_MODE) WAY=$(WAY) GROUP=$(GROUP) MINUTES=$(MINUTES) RESUME=$(RESUME) $(TSX) test/faults/options/main.ts
 
 test-statements: $(DEPS) ## Test how one client's large commits and long locks affect other clients ## MB=300 (commit size) MBIT=100 (link speed) HOLD_S=15 (lock time) ONLY=name,name
 	@$(TSX) test/faults/statements/main.ts
@@ -247,8 +247,8 @@ bench-warm-cache: $(DEPS) ## Count a new primary's disk reads with and without t
 bench-logs: $(DEPS) ## Measure the overhead of each MySQL log and of reading 10,000 digests (no sandbox) ## ROUNDS=20 MS=2000
 	@ROUNDS=$(ROUNDS) MS=$(MS) $(TSX) test/bench/logs.ts
 
-bench-exporter: $(DEPS) ## Measure the cost of a Prometheus scrape on the primary (no sandbox) ## TABLES=10000 USERS=500 LOOKS=20 (scrapes) ROUNDS=4 MS=15000
-	@TABLES=$(TABLES) USERS=$(USERS) LOOKS=$(LOOKS) ROUNDS=$(ROUNDS) MS=$(MS) $(TSX) test/bench/exporter.ts
+bench-exporter: $(DEPS) ## Measure the cost of a Prometheus scrape on the primary (no sandbox) ## TABLES=10000 USERS=500 SCRAPES=20 ROUNDS=4 MS=15000
+	@TABLES=$(TABLES) USERS=$(USERS) SCRAPES=$(SCRAPES) LOOKS=$(LOOKS) ROUNDS=$(ROUNDS) MS=$(MS) $(TSX) test/bench/exporter.ts
 
 bench-day: $(DEPS) ## Measure a three-instance cluster's daily logs, metric series and monitoring CPU (no sandbox) ## WRITES=50 ROUNDS=4 MS=30000
 	@WRITES=$(WRITES) ROUNDS=$(ROUNDS) MS=$(MS) $(TSX) test/bench/dailyMonitoringVolume.ts
