@@ -120,7 +120,7 @@ test("a cancellation removes the Job and its account", async () => {
   await startOperation();
   harness.cancel("up");
   await harness.reconcile();
-  harness.collectGarbage();
+  harness.kube.collectGarbage();
   expect([harness.status("up").phase, harness.jobs(), harness.kube.all("MySQLUser")]).toEqual([
     "Cancelled",
     [],

@@ -3,7 +3,8 @@ import { join } from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import type { KubeObject } from "../../../lib/kube/objects";
-import { expectToMatchGoldenFile } from "../../../test/kit/controller/fakes";
+import { expectToMatchGoldenFile, omitServerFields } from "../../../test/kit/controller/fakes";
+import { merge } from "../../../test/kit/controller/mergePatch";
 import { ArchiveTestHarness } from "../../../test/kit/controller/archiveHarness";
 import { SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
 import { SAMPLE_VOTER_NAMES } from "../../../test/kit/controller/clusterHarness";
@@ -41,12 +42,14 @@ describe("archiver lifecycle", () => {
       encryption: { secretName: "backup-key" },
     });
     const id = harness.cluster().status?.clusterId ?? "none";
-    const own = [...harness.kube.objects.entries()].filter(
-      ([key]) => /shop-archive/.test(key) && !/^(Pod|Event)/.test(key),
-    );
-    const text = JSON.stringify(own.map(([, object]) => object))
+    const identity = { metadata: { uid: "uid-archive", creationTimestamp: "2026-11-21T12:00:04.000Z" } };
+    const own = [...harness.kube.objects.entries()]
+      .filter(([key]) => /shop-archive/.test(key) && !/^(Pod|Event)/.test(key))
+      .map(([, object]) => merge(omitServerFields(object), object.kind === "Deployment" ? identity : {}));
+    const text = JSON.stringify(own)
       .replaceAll(id, "5e0c0000-0000-4000-8000-000000000001")
-      .replace(/"(resourceVersion|porpoise.dev\/applied)":"\w+",?|,"resourceVersion":"\d+"/g, "");
+      .replaceAll(harness.deployment().metadata.uid, identity.metadata.uid)
+      .replace(/"porpoise.dev\/applied":"\w+",?/g, "");
     expectToMatchGoldenFile(JSON.parse(text) as object[], join(__dirname, "testdata", "archive.yaml"));
   });
 

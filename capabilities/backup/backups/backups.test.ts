@@ -57,7 +57,7 @@ test("backs up a replica with a Job, reports progress and the result, and cleans
   expect(harness.backup("nightly")?.status?.phase).toBe("Verifying");
   harness.finishJob(expectedJobName(1), SUCCESSFUL_BACKUP_RESULT);
   await harness.reconcile();
-  harness.collectGarbage();
+  harness.kube.collectGarbage();
   const { status } = harness.backup("nightly")!;
   expect(status).toMatchObject({ phase: "Succeeded", verified: true, size: "1Gi", dataSize: "3Gi" });
   expect(status).toMatchObject({ version: "9.7.4", gtid: "5e0c:1-2000", source: "shop-1" });
@@ -96,7 +96,7 @@ test("gives the backup pod a ServiceAccount that may patch only that pod and is 
     namespace: "retail",
     name: expectedJobName(1),
   });
-  harness.collectGarbage();
+  harness.kube.collectGarbage();
   expect(harness.kube.find(`ServiceAccount retail/${expectedJobName(1)}`)).toBeUndefined();
 });
 
@@ -254,7 +254,7 @@ describe("B8: backups that fail every night do not accumulate objects", () => {
       [1, 2, 3, 4, 5].map((n) => `${expectedJobName(n)}-rest`),
     );
     for (const { metadata } of left) harness.kube.objects.delete(`Job retail/${metadata.name}`);
-    harness.collectGarbage();
+    harness.kube.collectGarbage();
     expect(listOtherObjects()).toEqual(before);
   });
 });

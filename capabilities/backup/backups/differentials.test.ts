@@ -60,7 +60,7 @@ async function takeBackup(name: string, spec: Partial<MySQLBackupSpec> = {}, res
     ...result,
   });
   await harness.reconcile();
-  harness.collectGarbage();
+  harness.kube.collectGarbage();
   return statusOf(name);
 }
 
@@ -374,7 +374,7 @@ describe("a base that the Job cannot use", () => {
     await markDeleted("monday");
     await harness.sweep();
     await finishDeletions({ error: "access denied" });
-    harness.collectGarbage();
+    harness.kube.collectGarbage();
     harness.nowMs += 120_000;
     await harness.sweep();
     expect(listPathsBeingDeleted()).toEqual([path]);

@@ -18,7 +18,7 @@ async function finish(): Promise<void> {
   harness.startJobs();
   harness.finishJob(job?.metadata.name ?? "", SUCCESSFUL_BACKUP_RESULT);
   await harness.reconcile();
-  harness.collectGarbage();
+  harness.kube.collectGarbage();
 }
 
 /** Returns the backup that makes the cluster recoverable. */

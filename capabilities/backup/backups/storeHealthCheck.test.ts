@@ -40,7 +40,7 @@ test("reports missing bases until they are put back", async () => {
   await harness.sweep();
   expect(status()).toMatchObject({ phase: "Ready", differentials: 2, missingBases: ["5e0c/base/1"] });
   expect(status()?.conditions?.[0]?.message).toContain("full backups are missing: 5e0c/base/1.");
-  harness.collectGarbage();
+  harness.kube.collectGarbage();
   harness.nowMs += 3_600_000;
   await harness.sweep();
   harness.startJobs();
@@ -75,7 +75,7 @@ test("replaces a Job that cannot start when a cluster provides other pod setting
   const backup = { stores: [{ name: "main", ref: { name: "main" } }] };
   harness.kube.put(buildSampleCluster({ pod: { tolerations }, backup }, { namespace: "platform" }));
   await harness.sweep();
-  harness.collectGarbage();
+  harness.kube.collectGarbage();
   await harness.sweep();
   expect(harness.jobs().map(({ spec }) => spec?.template.spec?.tolerations)).toEqual([tolerations]);
 });

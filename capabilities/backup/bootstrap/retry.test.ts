@@ -41,7 +41,7 @@ async function endJob(answer: object): Promise<void> {
 
 function deleteJob(): void {
   harness.kube.objects.delete(`Job retail/${harness.jobs()[0].metadata.name}`);
-  harness.collectGarbage();
+  harness.kube.collectGarbage();
 }
 
 describe.each([

@@ -67,7 +67,7 @@ test("keeps the error of a backup's failed attempt while the next attempt runs",
   harness.startJobs();
   harness.finishJob("nightly-00000002", { error: "Access denied." }, 1);
   await harness.reconcile();
-  harness.collectGarbage();
+  harness.kube.collectGarbage();
   harness.nowMs += 60_000;
   await harness.reconcile();
   harness.startJobs();

@@ -105,7 +105,7 @@ async function fillAfterFailedJob(harness: InterruptedRestores, spec: MySQLClust
   expect(volume() === undefined, "only a snapshot's volume is replaced").toBe(spec.storage !== undefined);
   harness.nextJobResult = SUCCESSFUL_BACKUP_RESULT;
   harness.kube.objects.delete(`Job retail/${harness.jobs()[0].metadata.name}`);
-  harness.collectGarbage();
+  harness.kube.collectGarbage();
   await harness.runUntil(hasInstances, () => {
     if (volume()?.metadata.annotations?.[ANNOTATION.restored] === "begun")
       expect(harness.condition("Stalled").message).toContain("The disk is full.");

@@ -191,7 +191,7 @@ test("a corrupt replica regains its vote at once if the primary turns out to be 
 test("replaces a member whose Node was deleted, and whose pod Kubernetes has re-created", async () => {
   const cluster = await NodeLossSimulation.start(THREE);
   const node = await cluster.loseNodeOf("shop-2");
-  cluster.server.remove(cluster.server.find("Node", node)!);
+  cluster.server.remove(cluster.server.findByName("Node", node)!);
   await cluster.server.delete(toObjectRef(cluster.findPod("shop-2")!), undefined, { graceSeconds: 0 });
   await cluster.wait(REPLACE_AFTER_MS / 2);
   expect(cluster.findReplacement("shop-2")?.reason).toBe("Waiting");

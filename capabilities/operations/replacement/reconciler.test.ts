@@ -43,7 +43,7 @@ test.each<[string, Preparation, reason: string, message: string]>([
     ({ server }) => {
       const fence = formatFenceAnnotation({ "shop-2": { by: "admin", since: server.timestamp } });
       const annotations = { [ANNOTATION.fenced]: fence };
-      server.update(server.find("MySQLCluster", "shop")!, { metadata: { annotations } });
+      server.update(server.findByName("MySQLCluster", "shop")!, { metadata: { annotations } });
     },
     "Fenced",
     "kubectl porpoise unfence shop-2",
@@ -91,7 +91,7 @@ test.each<[string, Preparation, reason: string, message: string]>([
   [
     "another node can attach its volume",
     ({ server }) =>
-      server.update(server.find("PersistentVolume", "volume-data-shop-2-0")!, {
+      server.update(server.findByName("PersistentVolume", "volume-data-shop-2-0")!, {
         spec: { nodeAffinity: null },
       }),
     "NetworkVolume",
@@ -108,7 +108,7 @@ test.each<[string, Preparation, reason: string, message: string]>([
     "the other nodes are cordoned",
     ({ server }) =>
       ["node-a", "node-b"].map((name) =>
-        server.update(server.find("Node", name)!, { spec: { unschedulable: true } }),
+        server.update(server.findByName("Node", name)!, { spec: { unschedulable: true } }),
       ),
     "Unschedulable",
     "no node that is free of a cordon also is ready). Provide such a node",
@@ -198,7 +198,7 @@ test("replaces an asynchronous replica that has followed the current primary", a
 
 test("spares the holder of pre-restore data", async () => {
   const { server, agents } = await NodeLossSimulation.start(THREE);
-  const cluster = toDefaultedCluster(server.find("MySQLCluster", "shop")!);
+  const cluster = toDefaultedCluster(server.findByName("MySQLCluster", "shop")!);
   const member = { ...agents.members.get("shop-2")!, corruption };
   const instance = { name: "shop-2", isInSpec: true, kind: "voter", group: "", member } as const;
   const members = buildClusterMembers(cluster, [instance]);

@@ -19,7 +19,7 @@ export const SAMPLE_PRIMARY_AGENT = {
 };
 
 export class AccountsTestHarness {
-  readonly kube = new FakeKube();
+  readonly kube = new FakeKube(() => this.now.getTime());
   readonly agents = new FakeAgents();
   readonly validators: AccountResourceValidators = { user: () => [], database: () => [] };
   controller!: AccountController;

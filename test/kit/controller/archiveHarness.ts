@@ -27,9 +27,6 @@ export class ArchiveTestHarness extends BackupTestHarness {
     if (before) this.kube.objects.delete(`Pod retail/${before.metadata.name}`);
     const deployment = this.deployment();
     if (!deployment) return;
-    const { uid = "uid-archive", creationTimestamp = new Date(this.nowMs).toISOString() } =
-      deployment.metadata;
-    this.kube.put({ ...deployment, metadata: { ...deployment.metadata, uid, creationTimestamp } });
     const { labels = {}, annotations = {} } = deployment.spec?.template.metadata ?? {};
     const metadata = { name: `shop-archive-${++this.podCounter}`, namespace: "retail", labels, annotations };
     this.kube.put({ apiVersion: "v1", kind: "Pod", metadata, status } as KubeObject);

@@ -12,7 +12,7 @@ import { BackupSweeper } from "../../../capabilities/backup/backups/sweep";
 import { createTestReconcilers } from "./reconcilers";
 import type { ControllerLogger } from "../../../lib/kube/log";
 import type { KubeObject } from "../../../lib/kube/objects";
-import { SAMPLE_CONTROLLER_SETTINGS } from "./fakes";
+import { omitServerFields, SAMPLE_CONTROLLER_SETTINGS } from "./fakes";
 import { createFakeControllerDependencies } from "./clusterHarness";
 import { JobTestHarness } from "./jobHarness";
 
@@ -43,16 +43,10 @@ export class BackupTestHarness extends JobTestHarness {
   validator: BackupValidator = () => [];
   sweeper!: BackupSweeper;
   log?: ControllerLogger;
-  /** How far the controller's clock is ahead of the API server's. */
-  clockSkewMs = 0;
   private uidCounter = 0;
 
   constructor() {
     super();
-    this.kube.dryRunCreate = (object) => {
-      const creationTimestamp = new Date(this.nowMs - this.clockSkewMs).toISOString();
-      return Promise.resolve({ ...object, metadata: { ...object.metadata, creationTimestamp } });
-    };
     this.restartController();
   }
 
@@ -124,8 +118,8 @@ export class BackupTestHarness extends JobTestHarness {
   /** Returns the Jobs without the values that differ between test runs. */
   getNormalisedJobs(): object[] {
     const { clusterId = "none" } = this.cluster().status ?? {};
-    const text = JSON.stringify(this.jobs()).replaceAll(clusterId, "5e0c0000-0000-4000-8000-000000000001");
-    return JSON.parse(text.replace(/"resourceVersion":"\d+",?|,"resourceVersion":"\d+"/g, "")) as object[];
+    const text = JSON.stringify(this.jobs().map(omitServerFields));
+    return JSON.parse(text.replaceAll(clusterId, "5e0c0000-0000-4000-8000-000000000001")) as object[];
   }
 
   /** Runs one periodic sweep and lets the work that it starts finish. */

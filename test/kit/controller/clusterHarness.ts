@@ -51,9 +51,11 @@ interface Claim extends KubeObject {
 }
 
 export class ClusterTestHarness {
-  readonly kube = new FakeKube();
-  readonly agents = new FakeAgents();
   nowMs = Date.parse("2026-11-21T12:00:00Z");
+  /** How far the controller's clock is ahead of the API server's. */
+  clockSkewMs = 0;
+  readonly kube = new FakeKube(() => this.nowMs - this.clockSkewMs);
+  readonly agents = new FakeAgents();
   dependencies: ReconcileDependencies;
 
   constructor() {
@@ -96,34 +98,33 @@ export class ClusterTestHarness {
   /** Marks every StatefulSet as observed and creates its missing volumes and pods. */
   syncStatefulSets(): void {
     const { kube, nowMs } = this;
-    for (const set of kube.all("StatefulSet") as StoredStatefulSet[]) {
-      kube.put({ ...set, status: { observedGeneration: 1 } } as never);
+    for (const set of kube.all<StoredStatefulSet>("StatefulSet")) {
+      kube.update(set, { status: { observedGeneration: set.metadata.generation } });
       const name = `${set.metadata.name}-0`;
       for (const template of set.spec.volumeClaimTemplates ?? []) this.ensureVolume(name, template);
       if (kube.find(`Pod retail/${name}`)) continue;
       const { labels, annotations } = set.spec.template.metadata;
       const creationTimestamp = new Date(nowMs).toISOString();
-      const own = { name, namespace: "retail", uid: `${name}-${nowMs}` };
-      const metadata = { ...own, labels, annotations, creationTimestamp };
+      const metadata = { name, namespace: "retail", uid: `${name}-${nowMs}`, labels, annotations };
       const ready = { type: "Ready", status: "True", lastTransitionTime: creationTimestamp };
       const status = { phase: "Running", podIP: "10.0.0.1", conditions: [ready] };
-      kube.put({ apiVersion: "v1", kind: "Pod", metadata, spec: set.spec.template.spec, status } as never);
+      kube.put({ apiVersion: "v1", kind: "Pod", metadata, spec: set.spec.template.spec, status });
     }
   }
 
   private ensureVolume(pod: string, template: Partial<Claim>): void {
     const name = `data-${pod}`;
     if (this.kube.find(`PersistentVolumeClaim retail/${name}`)) return;
-    const metadata = { ...template.metadata, name, namespace: "retail", uid: `${name}-${this.nowMs}` };
+    const metadata = { ...template.metadata, name, namespace: "retail" };
     const { spec } = template;
     const status = { capacity: spec?.resources?.requests };
-    this.kube.put({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata, spec, status } as Claim);
+    this.kube.put({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata, spec, status });
   }
 
   /** Simulates the storage driver by giving every volume its requested size. */
   expandVolumes(): void {
-    for (const claim of this.kube.all("PersistentVolumeClaim") as Claim[])
-      this.kube.put({ ...claim, status: { capacity: claim.spec?.resources?.requests } } as Claim);
+    for (const claim of this.kube.all<Claim>("PersistentVolumeClaim"))
+      this.kube.put({ ...claim, status: { capacity: claim.spec?.resources?.requests } });
   }
 
   /**
@@ -162,10 +163,8 @@ export class ClusterTestHarness {
     expect(this.cluster().status?.phase).toBe("Ready");
   }
 
-  /** Simulates `kubectl apply`, which increments the generation. */
+  /** Simulates `kubectl apply`. */
   applySpec(spec: MySQLClusterSpec): void {
-    const stored = this.cluster();
-    const generation = (stored.metadata.generation ?? 1) + 1;
-    this.kube.put({ ...stored, metadata: { ...stored.metadata, generation }, spec } as never);
+    this.kube.put({ ...this.cluster(), spec });
   }
 }

@@ -1,6 +1,5 @@
-/** Fixtures for controller tests: a sample cluster, an in-memory Kubernetes API and scriptable agents. */
+/** Fixtures for controller tests: a sample cluster and scriptable agents. */
 import { readFileSync, writeFileSync } from "node:fs";
-import type { V1PodSpec } from "@kubernetes/client-node";
 import { dump } from "js-yaml";
 import { expect } from "vitest";
 import type { AccountsInspection } from "../../../api/wire/accountsInspection";
@@ -26,19 +25,12 @@ import {
   type AgentClient,
   type AgentTlsCredentials,
 } from "../../../lib/agentClient/client";
-import {
-  describeObjectRef,
-  toObjectRef,
-  type KubeObject,
-  type KubeObjectRef,
-} from "../../../lib/kube/objects";
+import type { KubeObject } from "../../../lib/kube/objects";
 import type { ControllerSettings } from "../../../capabilities/core/cluster/settings";
-import {
-  type ContainerResizeRequest,
-  type KubeClient,
-  KubeError,
-  type KubeListQuery,
-} from "../../../lib/kube/port";
+import { merge } from "./mergePatch";
+
+export { FakeKube } from "./apiServer";
+export { merge as applyJsonMergePatch } from "./mergePatch";
 
 export const SAMPLE_CONTROLLER_SETTINGS: ControllerSettings = {
   images: readInstallationImages({
@@ -267,129 +259,10 @@ export class FakeAgents implements AgentClient {
   }
 }
 
-/**
- * An in-memory Kubernetes API. Apply replaces top-level fields, patch is a JSON merge patch, and a stale
- * resourceVersion causes a conflict.
- */
-export class FakeKube implements KubeClient {
-  readonly objects = new Map<string, KubeObject>();
-  /** The keys of the objects for which apply fails. */
-  readonly rejectedKeys = new Set<string>();
-  readonly calls: string[] = [];
-  private lastResourceVersion = 1;
-
-  /** Looks up an object by a key such as "Service retail/shop". */
-  find<T extends KubeObject>(key: string): T | undefined {
-    return this.objects.get(key) as T | undefined;
-  }
-
-  all(kind: string): KubeObject[] {
-    return [...this.objects.values()].filter((object) => object.kind === kind);
-  }
-
-  put(object: KubeObject): void {
-    this.objects.set(describeObjectRef(toObjectRef(object)), this.withNextResourceVersion(object));
-  }
-
-  async apply<T extends KubeObject>(object: T): Promise<T> {
-    const key = describeObjectRef(toObjectRef(object));
-    const required = object.metadata.resourceVersion;
-    const existing = this.objects.get(key);
-    if (existing && required !== undefined && required !== existing.metadata.resourceVersion)
-      throw new KubeError(409, `apply ${key}`, "conflict");
-    this.calls.push(`apply ${key}`);
-    if (this.rejectedKeys.has(key)) throw new KubeError(422, `apply ${key}`, "refused by the test");
-    const stored = this.withNextResourceVersion({ ...this.objects.get(key), ...object });
-    this.objects.set(key, stored);
-    return stored;
-  }
-
-  async create(object: KubeObject): Promise<KubeObject | false> {
-    const key = describeObjectRef(toObjectRef(object));
-    if (this.objects.has(key)) return false;
-    const stored = this.withNextResourceVersion(object);
-    this.objects.set(key, stored);
-    return stored;
-  }
-
-  async dryRunCreate<T extends KubeObject>(object: T): Promise<T> {
-    return object;
-  }
-
-  async get<T extends KubeObject>(ref: KubeObjectRef): Promise<T | undefined> {
-    return this.find<T>(describeObjectRef(ref));
-  }
-
-  async list<T extends KubeObject>({ kind, namespace, labels = {} }: KubeListQuery): Promise<T[]> {
-    const has = ({ metadata }: KubeObject) =>
-      (namespace === undefined || (metadata.namespace ?? namespace) === namespace) &&
-      Object.entries(labels).every(([key, value]) => metadata.labels?.[key] === value);
-    return this.all(kind).filter(has) as T[];
-  }
-
-  async patch<T extends KubeObject>(ref: KubeObjectRef, change: object): Promise<T> {
-    const key = describeObjectRef(ref);
-    const before = this.objects.get(key);
-    if (!before) throw new KubeError(404, `patch ${key}`, "not found");
-    const sent = (change as Partial<KubeObject>).metadata?.resourceVersion;
-    if (sent !== undefined && sent !== before.metadata.resourceVersion)
-      throw new KubeError(409, `patch ${key}`, "conflict");
-    const after = this.withNextResourceVersion(applyJsonMergePatch(before, change) as KubeObject);
-    const isReleased =
-      after.metadata.deletionTimestamp !== undefined && after.metadata.finalizers?.length === 0;
-    if (isReleased) this.objects.delete(key);
-    else this.objects.set(key, after);
-    return after as T;
-  }
-
-  /** Changes only the pod's spec. The test must simulate the kubelet. */
-  async resize(pod: KubeObjectRef, { name, resources }: ContainerResizeRequest): Promise<void> {
-    const key = describeObjectRef(pod);
-    this.calls.push(`resize ${key}`);
-    if (this.rejectedKeys.has(`resize ${key}`))
-      throw new KubeError(422, `resize ${key}`, "refused by the test");
-    const { spec } = this.objects.get(key) as unknown as { readonly spec: V1PodSpec };
-    const containers = spec.containers.map((one) => (one.name === name ? { ...one, resources } : one));
-    await this.patch(pod, { spec: { containers } });
-  }
-
-  async patchStatus(ref: KubeObjectRef, status: object, read?: string): Promise<KubeObject> {
-    const key = describeObjectRef(ref);
-    this.calls.push(`status ${key}`);
-    return this.patch(ref, { ...(read !== undefined && { metadata: { resourceVersion: read } }), status });
-  }
-
-  async delete(ref: KubeObjectRef, uid?: string): Promise<void> {
-    const key = describeObjectRef(ref);
-    const stored = this.objects.get(key);
-    if (!stored || (uid !== undefined && stored.metadata.uid !== uid)) return;
-    this.calls.push(`delete ${key}`);
-    this.objects.delete(key);
-  }
-
-  /** Deletes an object and keeps its dependents. */
-  async deleteAndOrphan(ref: KubeObjectRef, uid?: string): Promise<void> {
-    const key = describeObjectRef(ref);
-    if (uid !== undefined && this.objects.get(key)?.metadata.uid !== uid) return;
-    this.calls.push(`release ${key}`);
-    this.objects.delete(key);
-  }
-
-  private withNextResourceVersion<T extends KubeObject>(object: T): T {
-    const resourceVersion = String(++this.lastResourceVersion);
-    return { ...object, metadata: { ...object.metadata, resourceVersion } };
-  }
-}
-
-/** JSON merge patch (RFC 7386). */
-export function applyJsonMergePatch(target: unknown, change: unknown): unknown {
-  if (typeof change !== "object" || change === null || Array.isArray(change)) return change;
-  const result: Record<string, unknown> = typeof target === "object" && target !== null ? { ...target } : {};
-  for (const [key, value] of Object.entries(change)) {
-    if (value === null) delete result[key];
-    else result[key] = applyJsonMergePatch(result[key], value);
-  }
-  return result;
+/** Removes the metadata that the API server assigns. */
+export function omitServerFields<T extends KubeObject>(object: T): T {
+  const metadata = { uid: null, resourceVersion: null, creationTimestamp: null, generation: null };
+  return merge(object, { metadata });
 }
 
 /**

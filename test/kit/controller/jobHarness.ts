@@ -4,7 +4,7 @@
 import type { JobProgress } from "../../../api/wire/jobProgress";
 import { ANNOTATION } from "../../../api/kinds/labels";
 import type { Job } from "../../../capabilities/backup/jobs/jobs";
-import type { KubeObject, OwnerReference } from "../../../lib/kube/objects";
+import type { KubeObject } from "../../../lib/kube/objects";
 import { ClusterTestHarness } from "./clusterHarness";
 
 export class JobTestHarness extends ClusterTestHarness {
@@ -12,11 +12,10 @@ export class JobTestHarness extends ClusterTestHarness {
     return this.kube.all("Job");
   }
 
-  /** Gives each Job a UID and a pod, which is running by default. */
+  /** Gives each Job a pod, which is running by default. */
   startJobs(status: object = { phase: "Running" }): void {
     for (const job of this.jobs()) {
-      const { name, namespace, uid = `uid-${name}` } = job.metadata;
-      this.kube.put({ ...job, metadata: { ...job.metadata, uid } });
+      const { name, namespace, uid = "" } = job.metadata;
       if (this.findJobPod(name)) continue;
       const { labels, annotations } = job.spec?.template.metadata ?? {};
       const own = { ...labels, "batch.kubernetes.io/job-name": name };
@@ -28,7 +27,7 @@ export class JobTestHarness extends ClusterTestHarness {
         annotations,
         ownerReferences: [owner],
       };
-      this.kube.put({ apiVersion: "v1", kind: "Pod", metadata, status } as KubeObject);
+      this.kube.put({ apiVersion: "v1", kind: "Pod", metadata, status });
     }
   }
 
@@ -37,11 +36,11 @@ export class JobTestHarness extends ClusterTestHarness {
   }
 
   /** Simulates the Job publishing its progress in a pod annotation. */
-  reportJobProgress(job: string, reportJobProgress: JobProgress): void {
+  reportJobProgress(job: string, progress: JobProgress): void {
     const pod = this.findJobPod(job)!;
     const annotations = {
       ...pod.metadata.annotations,
-      "porpoise.dev/progress": JSON.stringify(reportJobProgress),
+      "porpoise.dev/progress": JSON.stringify(progress),
     };
     this.kube.put({ ...pod, metadata: { ...pod.metadata, annotations } });
   }
@@ -54,22 +53,7 @@ export class JobTestHarness extends ClusterTestHarness {
       phase: exitCode === 0 ? "Succeeded" : "Failed",
       containerStatuses: [{ name: "backup", state: { terminated } }],
     };
-    this.kube.put({ ...this.findJobPod(job)!, status } as KubeObject);
-  }
-
-  /** Deletes the objects whose owners no longer exist. */
-  collectGarbage(): void {
-    const { objects } = this.kube;
-    // FakeKube does not assign UIDs to applied objects.
-    const ownerExists = ({ kind, name, uid }: OwnerReference, namespace = ""): boolean => {
-      const stored = objects.get(`${kind} ${namespace}/${name}`);
-      return stored !== undefined && (stored.metadata.uid ?? uid) === uid;
-    };
-    for (const [key, { metadata }] of objects) {
-      const owners = metadata.ownerReferences ?? [];
-      if (owners.length > 0 && !owners.some((owner) => ownerExists(owner, metadata.namespace)))
-        objects.delete(key);
-    }
+    this.kube.put({ ...this.findJobPod(job)!, status });
   }
 
   getJobConfig({ spec }: Job): Readonly<Record<string, unknown>> {

@@ -19,7 +19,7 @@ export type SiteAgents = AccountControllerDependencies["agents"];
 const getPeer = (site: AccountSite): AccountSite => (site === "east" ? "west" : "east");
 
 export class SiteAccountsHarness {
-  readonly kube = new FakeKube();
+  readonly kube = new FakeKube(() => this.now.getTime());
   writableSite: AccountSite = "east";
   now = new Date("2026-11-21T12:00:00Z");
   private controller!: AccountController;

@@ -4,7 +4,8 @@ import { formatKubectl, type Environment, type Request, type Response } from "./
 import { setField } from "./fields";
 import { describeStatus, isConverged, isHealthy, isUnfinished } from "./observation";
 import { RuleChecker, Violation } from "./rules";
-import { merge, type Fields } from "./schema";
+import { merge } from "../../kit/controller/mergePatch";
+import type { Fields } from "./schema";
 
 /** Longer than any change takes, in calls of `Environment.advance`. */
 const MAX_MOMENTS = 400;

@@ -1,5 +1,6 @@
 /** Derives the fields that the model edits from the CRDs. Every field has values or an exemption. */
-import { merge, SPEC_SCHEMAS, type Fields, type Schema } from "./schema";
+import { merge } from "../../kit/controller/mergePatch";
+import { SPEC_SCHEMAS, type Fields, type Schema } from "./schema";
 import { EXISTING, findValues, RARE_WINDOW, type Values } from "./values";
 
 export interface Field extends Values {

@@ -5,6 +5,7 @@ import { compileFunction } from "node:vm";
 import { load } from "js-yaml";
 import { parseQuantityNanos } from "../../../api/kinds/quantity";
 import { toCanonicalJson } from "../../../api/kinds/sortedJson";
+import { isObject } from "../../kit/controller/mergePatch";
 
 export type Fields = Readonly<Record<string, unknown>>;
 
@@ -37,20 +38,6 @@ export const SPEC_SCHEMAS: Readonly<Record<string, Schema>> = Object.fromEntries
     return [spec.names.kind, spec.versions[0].schema.openAPIV3Schema.properties!["spec"]!];
   }),
 );
-
-export const isObject = (value: unknown): value is Fields =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
-
-/** Applies a JSON merge patch without modifying its arguments. */
-export function merge<T>(target: T, patch: unknown): T {
-  if (!isObject(patch)) return patch as T;
-  const result: Record<string, unknown> = isObject(target) ? { ...target } : {};
-  for (const [key, value] of Object.entries(patch)) {
-    if (value === null) delete result[key];
-    else if (value !== undefined) result[key] = merge(result[key], value);
-  }
-  return result as T;
-}
 
 export function applySchemaDefaults(schema: Schema, given: unknown): unknown {
   const value = given ?? schema.default;

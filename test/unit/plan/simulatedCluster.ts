@@ -2,12 +2,13 @@
  * Runs the controller on the fakes of test/kit/controller/, simulating Kubernetes and the agents until a
  * change is complete.
  */
-import { isDeepStrictEqual } from "node:util";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import { usesEphemeralStorage } from "../../../api/kinds/ephemeralStorage";
-import { describeObjectRef, type KubeObject, type Pod, type KubeObjectRef } from "../../../lib/kube/objects";
+import type { KubeObject, KubeObjectRef, Pod, StatefulSet } from "../../../lib/kube/objects";
 import { FakeKube, buildSampleCluster } from "../../kit/controller/fakes";
 import { createFakeControllerDependencies, ClusterTestHarness } from "../../kit/controller/clusterHarness";
+import type { Claim } from "../../models/cluster/simulated/validation";
+import { buildOwnerReferences } from "../../models/cluster/simulated/workloads";
 import { SimulatedRaftAgents } from "./simulatedAgents";
 
 interface SpecPatch {
@@ -15,36 +16,8 @@ interface SpecPatch {
   readonly resources?: { readonly requests: Readonly<Record<string, string>> };
 }
 
-interface Set extends KubeObject {
-  readonly spec: {
-    readonly volumeClaimTemplates?: readonly { readonly spec: SpecPatch }[];
-    readonly replicas: number;
-    readonly persistentVolumeClaimRetentionPolicy: { readonly whenDeleted: string };
-    readonly template: { readonly metadata: KubeObject["metadata"]; readonly spec: object };
-  };
-}
-
-const podUsing = (claim: string): string => `Pod retail/${claim.replace(/^data-/, "")}`;
-
 /** An in-memory Kubernetes API that also records scaling to zero and volume expansion. */
 class RecordingKube extends FakeKube {
-  /** The instances whose pods were orphaned from their StatefulSet and keep running. */
-  readonly orphanedInstances = new Set<string>();
-
-  override async deleteAndOrphan(ref: KubeObjectRef, uid?: string): Promise<void> {
-    this.orphanedInstances.add(ref.name);
-    await super.deleteAndOrphan(ref, uid);
-  }
-
-  /** Kubernetes keeps a claim that a pod uses. */
-  override async delete(ref: KubeObjectRef, uid?: string): Promise<void> {
-    const claim = this.find(describeObjectRef(ref));
-    if (ref.kind !== "PersistentVolumeClaim" || !claim || !this.find(podUsing(ref.name)))
-      return super.delete(ref, uid);
-    this.calls.push(`delete ${describeObjectRef(ref)}`);
-    this.put({ ...claim, metadata: { ...claim.metadata, deletionTimestamp: "2026-11-21T12:00:00Z" } });
-  }
-
   override async patch<T extends KubeObject>(ref: KubeObjectRef, change: object): Promise<T> {
     const { replicas, resources } = (change as { spec?: SpecPatch }).spec ?? {};
     const size = resources?.requests["storage"];
@@ -61,7 +34,7 @@ const IDLE_RECONCILES = 4;
 const STABLE_PHASES = new Set(["Ready", "Stopped", "Paused"]);
 
 export class ConvergingClusterSimulation extends ClusterTestHarness {
-  override readonly kube = new RecordingKube();
+  override readonly kube = new RecordingKube(() => this.nowMs);
   override readonly agents: SimulatedRaftAgents;
   private choiceIndex = 0;
 
@@ -124,70 +97,63 @@ export class ConvergingClusterSimulation extends ClusterTestHarness {
     return this.kube.all(kind).map(({ metadata: { name } }) => name.slice(prefix.length).replace(/-0$/, ""));
   }
 
-  /** Removes deleted claims that no pod uses any more. */
-  private finaliseDeletedClaims(): void {
-    for (const { metadata } of this.kube.all("PersistentVolumeClaim"))
-      if (metadata.deletionTimestamp !== undefined && !this.kube.find(podUsing(metadata.name)))
-        this.kube.objects.delete(`PersistentVolumeClaim retail/${metadata.name}`);
-  }
-
   /** Creates the pods and volumes of each StatefulSet, and collects garbage. */
   override syncStatefulSets(): void {
-    const { kube, nowMs } = this;
-    const sets = kube.all("StatefulSet") as Set[];
-    this.finaliseDeletedClaims();
-    for (const set of sets) {
-      const { name } = set.metadata;
-      const uid = `${name}-uid`;
-      kube.put({ ...set, metadata: { ...set.metadata, uid }, status: { observedGeneration: 1 } } as never);
-      if (set.spec.replicas > 0 && set.spec.volumeClaimTemplates) this.provisionVolume(set, uid);
-      const pod = `${name}-0`;
-      if (set.spec.replicas === 0) kube.objects.delete(`Pod retail/${pod}`);
-      else if (!kube.find(`Pod retail/${pod}`)) {
-        const { labels, annotations } = set.spec.template.metadata;
-        const metadata = { name: pod, namespace: "retail", uid: `${pod}-${nowMs}`, labels, annotations };
-        const status = { phase: "Running", podIP: "10.0.0.1" };
-        kube.put({ apiVersion: "v1", kind: "Pod", metadata, spec: set.spec.template.spec, status } as never);
-        this.agents.start(name, set.spec.volumeClaimTemplates === undefined);
-      }
-    }
+    this.releaseDeletedClaims();
+    for (const set of this.kube.all<StatefulSet>("StatefulSet")) this.syncStatefulSet(set);
     this.resize();
-    this.collectGarbage(new Set(sets.map(({ metadata }) => metadata.name)));
+    for (const { kind, metadata } of this.kube.collectGarbage())
+      if (kind === "PersistentVolumeClaim") this.kube.calls.push(`delete ${kind} retail/${metadata.name}`);
+    this.releaseDeletedClaims();
+  }
+
+  private syncStatefulSet(set: StatefulSet): void {
+    const { kube } = this;
+    const { replicas, template, volumeClaimTemplates } = set.spec!;
+    const name = `${set.metadata.name}-0`;
+    const pod = kube.find(`Pod retail/${name}`);
+    kube.update(set, { status: { observedGeneration: set.metadata.generation } });
+    if (replicas === 0) return pod && kube.remove(pod);
+    if (volumeClaimTemplates) this.provisionVolume(set);
+    const metadata = { name, namespace: "retail", ownerReferences: buildOwnerReferences(set) };
+    if (pod) return void kube.update(pod, { metadata });
+    const status = { phase: "Running", podIP: "10.0.0.1" };
+    kube.update(template as Pod, { apiVersion: "v1", kind: "Pod", metadata, status });
+    this.agents.start(set.metadata.name, volumeClaimTemplates === undefined);
+  }
+
+  /** Kubernetes keeps a deleted claim until no pod uses it. */
+  private releaseDeletedClaims(): void {
+    for (const claim of this.kube.all("PersistentVolumeClaim")) {
+      const { name, deletionTimestamp } = claim.metadata;
+      if (deletionTimestamp !== undefined && !this.kube.find(`Pod retail/${name.replace(/^data-/, "")}`))
+        this.kube.update(claim, { metadata: { finalizers: null } });
+    }
   }
 
   /** Simulates the kubelet, which applies each container's resources and reports them in the status. */
   private resize(): void {
-    for (const pod of this.kube.all("Pod") as Pod[]) {
+    for (const pod of this.kube.all<Pod>("Pod")) {
       const containerStatuses = pod.spec?.containers.map(({ name, resources }) => ({ name, resources }));
-      this.kube.put({ ...pod, status: { ...pod.status, containerStatuses } } as Pod);
+      this.kube.update(pod, { status: { containerStatuses } });
     }
   }
 
-  private provisionVolume({ metadata: { name, labels }, spec }: Set, uid: string): void {
-    const isOwned = spec.persistentVolumeClaimRetentionPolicy.whenDeleted === "Delete";
-    const key = `data-${name}-0`;
-    const owner = { apiVersion: "apps/v1", kind: "StatefulSet", name, uid };
-    const found = this.kube.find<KubeObject & { spec?: SpecPatch }>(`PersistentVolumeClaim retail/${key}`);
-    if (found?.metadata.deletionTimestamp !== undefined) return;
-    const { ownerReferences: _, ...kept } = found?.metadata ?? { name: key, namespace: "retail", labels };
-    const metadata = { ...kept, ...(isOwned && { ownerReferences: [owner] }) };
-    const own = found?.spec ?? spec.volumeClaimTemplates?.[0]?.spec;
-    const sized = { spec: own, status: { capacity: own?.resources?.requests } };
-    const claim = { ...found, apiVersion: "v1", kind: "PersistentVolumeClaim", metadata, ...sized };
-    if (!isDeepStrictEqual(found, claim)) this.kube.put(claim);
-  }
-
-  private collectGarbage(sets: ReadonlySet<string>): void {
-    sets.forEach((set) => this.kube.orphanedInstances.delete(set));
-    for (const pod of this.listInstancesWith("Pod", ""))
-      if (!sets.has(pod) && !this.kube.orphanedInstances.has(pod))
-        this.kube.objects.delete(`Pod retail/${pod}-0`);
-    this.finaliseDeletedClaims();
-    for (const { metadata } of this.kube.all("PersistentVolumeClaim")) {
-      const owner = metadata.ownerReferences?.[0]?.name;
-      if (owner === undefined || sets.has(owner)) continue;
-      this.kube.objects.delete(`PersistentVolumeClaim retail/${metadata.name}`);
-      this.kube.calls.push(`delete PersistentVolumeClaim retail/${metadata.name}`);
-    }
+  private provisionVolume(set: StatefulSet): void {
+    const { persistentVolumeClaimRetentionPolicy, volumeClaimTemplates } = set.spec!;
+    const name = `data-${set.metadata.name}-0`;
+    const finalizers = ["kubernetes.io/pvc-protection"];
+    const claim = this.kube.find<Claim>(`PersistentVolumeClaim retail/${name}`) ?? {
+      apiVersion: "v1",
+      kind: "PersistentVolumeClaim",
+      metadata: { name, namespace: "retail", labels: set.metadata.labels, finalizers },
+      spec: volumeClaimTemplates?.[0]?.spec,
+    };
+    if (claim.metadata.deletionTimestamp !== undefined) return;
+    const isOwned = persistentVolumeClaimRetentionPolicy?.whenDeleted === "Delete";
+    this.kube.update(claim, {
+      metadata: { ownerReferences: isOwned ? buildOwnerReferences(set) : null },
+      status: { capacity: claim.spec?.resources?.requests },
+    });
   }
 }

@@ -7,7 +7,7 @@ import type { FailoverRecord, MemberStatus } from "../../../../api/wire/memberSt
 import type { SwitchoverRequest } from "../../../../api/wire/transfer";
 import type { Pod } from "../../../../lib/kube/objects";
 import { FakeAgents, buildSampleMemberStatus, buildSamplePrimarySlice } from "../../../kit/controller/fakes";
-import type { SimulatedApiServer } from "./apiServer";
+import type { ValidatingKube } from "./apiServer";
 import { hasMemoryLimitBelow } from "./validation";
 
 /** The memory that an idle instance uses (docs/sizing.md). */
@@ -51,7 +51,7 @@ export class SimulatedAgents extends FakeAgents {
   runningAgents: readonly RunningAgent[] = [];
 
   constructor(
-    private readonly server: SimulatedApiServer,
+    private readonly server: ValidatingKube,
     readonly state: GroupState = { disksByClaimUid: {}, voters: [], membershipVersion: 1 },
   ) {
     super();
@@ -111,7 +111,7 @@ export class SimulatedAgents extends FakeAgents {
     this.members.clear();
     for (const agent of this.runningAgents) this.members.set(agent.name, this.buildStatus(agent));
     const slice = buildSamplePrimarySlice(undefined, `${state.leader}-0`);
-    server.update(server.find(slice.kind, slice.metadata.name) ?? slice, {
+    server.update(server.findByName(slice.kind, slice.metadata.name) ?? slice, {
       endpoints: state.leader === undefined ? [] : slice.endpoints,
     });
   }
@@ -120,7 +120,7 @@ export class SimulatedAgents extends FakeAgents {
     const container = status?.containerStatuses?.[0];
     if (metadata.labels?.[LABEL.component] !== "instance" || !container?.state?.running) return [];
     const name = metadata.name.replace(/-0$/, "");
-    const uid = this.server.find("PersistentVolumeClaim", `data-${metadata.name}`)?.metadata.uid ?? "";
+    const uid = this.server.findByName("PersistentVolumeClaim", `data-${metadata.name}`)?.metadata.uid ?? "";
     const disk = (this.state.disksByClaimUid[uid] ??= { memberId: `${name}.${parseInt(uid)}` });
     const isOutOfMemory = name !== WITNESS && hasMemoryLimitBelow(container, `${IDLE_MEBIBYTES}Mi`);
     return [{ name, disk, isOutOfMemory }];

@@ -22,10 +22,11 @@ import {
   type Response,
 } from "../environment";
 import { describeStatus, isConverged, readObservation, type Observation } from "../observation";
-import { applySchemaDefaults, merge, SPEC_SCHEMAS, validateSchema, type Fields } from "../schema";
+import { merge } from "../../../kit/controller/mergePatch";
+import { applySchemaDefaults, SPEC_SCHEMAS, validateSchema, type Fields } from "../schema";
 import type { SequenceProfile } from "../sequences";
 import { SimulatedAgents } from "./agents";
-import { NAMESPACE, SimulatedApiServer } from "./apiServer";
+import { NAMESPACE, ValidatingKube } from "./apiServer";
 import { listContainerStatuses } from "./kubelet";
 import { NODES } from "./scheduler";
 import { advanceKubernetes, STORAGE_CLASSES } from "./workloads";
@@ -51,13 +52,13 @@ export class SimulatedEnvironment implements Environment {
   reconcileErrors: string[] = [];
 
   private constructor(
-    readonly server: SimulatedApiServer,
+    readonly server: ValidatingKube,
     readonly agents = new SimulatedAgents(server),
   ) {
     const settings = merge(SAMPLE_CONTROLLER_SETTINGS, { images: { engine: "mysql" } });
-    const now = () => new Date(server.nowMs);
+    const now = () => new Date(server.clockMs);
     const clusters = new ClusterLookup(server, {
-      get: ({ kind, name }) => server.find(kind, name) ?? null,
+      get: ({ kind, name }) => server.findByName(kind, name) ?? null,
       list: ({ kind }) => server.all(kind),
       isNamespaceSynced: () => true,
     });
@@ -80,17 +81,13 @@ export class SimulatedEnvironment implements Environment {
       if (isProgress(object, previous)) this.idleTicks = 0;
       for (const watch of watches.filter(({ query }) => query.kind === object.kind)) {
         watch.onChanged(object, () => undefined);
-        if (!server.find(object.kind, object.metadata.name)) watch.onDeleted?.(object, () => undefined);
+        if (!server.findByName(object.kind, object.metadata.name)) watch.onDeleted?.(object, () => undefined);
       }
     };
     this.dependencies = {
       kube: server,
       agents,
-      applier: new KubeObjectApplier(
-        server,
-        () => server.nowMs,
-        ({ kind, name }) => server.find(kind, name),
-      ),
+      applier: new KubeObjectApplier(server, server.nowMs, ({ kind, name }) => server.findByName(kind, name)),
       settings,
       validate: (cluster, previous) => validateCluster(cluster, previous),
       reconcilers: sortReconcilers(runtimes.flatMap(({ reconcilers }) => reconcilers)),
@@ -113,7 +110,7 @@ export class SimulatedEnvironment implements Environment {
   }
 
   private static async create(spec: Fields): Promise<SimulatedEnvironment> {
-    const server = new SimulatedApiServer();
+    const server = new ValidatingKube();
     for (const object of [...NODES, ...STORAGE_CLASSES, ...buildProvidedObjects(NAMESPACE)])
       server.store(object);
     const environment = new SimulatedEnvironment(server);
@@ -143,7 +140,7 @@ export class SimulatedEnvironment implements Environment {
       list: (kind, namespace) => server.list({ apiVersion: "", kind, namespace }),
       version: async () => ({ major: "1", minor: "34" }),
     } as AdmissionReader;
-    const previous = server.find<PorpoiseResource<string, ClusterRef>>(kind, name);
+    const previous = server.findByName<PorpoiseResource<string, ClusterRef>>(kind, name);
     const written = merge(previous, { ...buildManifest(request), metadata: { name, namespace: NAMESPACE } })!;
     const spec = applySchemaDefaults(SPEC_SCHEMAS[kind]!, written.spec);
     const [denial] = validateSchema(SPEC_SCHEMAS[kind]!, spec, previous?.spec);
@@ -167,7 +164,7 @@ export class SimulatedEnvironment implements Environment {
   async advance(stepMs = CLOCK_STEPS_MS[this.idleTicks++] ?? 2_000): Promise<void> {
     const { server, agents } = this;
     const agentState = JSON.stringify(agents.state);
-    server.nowMs += stepMs;
+    server.clockMs += stepMs;
     this.reconcileErrors = await reconcileCluster(this.dependencies, `${NAMESPACE}/shop`).then(
       () => [],
       listRootCauses,
@@ -180,7 +177,7 @@ export class SimulatedEnvironment implements Environment {
   async observe(): Promise<Observation> {
     const { server, agents, reconcileErrors } = this;
     const readMember = async ({ metadata }: Pod) => agents.members.get(metadata.name.replace(/-0$/, ""));
-    const observation = await readObservation(server, NAMESPACE, server.nowMs, readMember);
+    const observation = await readObservation(server, NAMESPACE, server.clockMs, readMember);
     return {
       ...observation,
       reconcileErrors,

@@ -3,7 +3,7 @@ import type { V1Container, V1ContainerState, V1ContainerStatus } from "@kubernet
 import type { KubeObject, Pod } from "../../../../lib/kube/objects";
 import type { Fields } from "../schema";
 import { EXISTING } from "../values";
-import { NAMESPACE, type SimulatedApiServer } from "./apiServer";
+import { NAMESPACE, type ValidatingKube } from "./apiServer";
 import { findInsufficientResource } from "./scheduler";
 import { hasMemoryLimitBelow, listContainers } from "./validation";
 
@@ -13,19 +13,15 @@ interface Reference {
   readonly optional?: boolean;
 }
 
-function describeMissing(
-  server: SimulatedApiServer,
-  kind: string,
-  reference: Reference | undefined,
-): string[] {
+function describeMissing(server: ValidatingKube, kind: string, reference: Reference | undefined): string[] {
   if (!reference || reference.optional === true) return [];
   const { name, key } = reference;
-  const object = server.find<KubeObject & { readonly data?: Fields }>(kind, name);
+  const object = server.findByName<KubeObject & { readonly data?: Fields }>(kind, name);
   if (!object) return [`${kind.toLowerCase()} "${name}" not found`];
   return key === undefined || object.data?.[key] !== undefined ? [] : [`no key ${key} in ${kind} ${name}`];
 }
 
-function findConfigError(server: SimulatedApiServer, pod: Pod, container: V1Container): string | undefined {
+function findConfigError(server: ValidatingKube, pod: Pod, container: V1Container): string | undefined {
   const { env = [], envFrom = [] } = container;
   const { runAsUser, runAsNonRoot } = { ...pod.spec?.securityContext, ...container.securityContext };
   const [message] = [
@@ -39,7 +35,7 @@ function findConfigError(server: SimulatedApiServer, pod: Pod, container: V1Cont
 
 /** Returns the state of a container that cannot run. */
 function findFailure(
-  server: SimulatedApiServer,
+  server: ValidatingKube,
   pod: Pod,
   container: V1Container,
   isBackingOff: boolean,
@@ -52,7 +48,7 @@ function findFailure(
   const isOutOfMemory = hasMemoryLimitBelow(container, "8Mi");
   if (!isOutOfMemory && ![command, lifecycle?.postStart?.exec?.command].flat().includes("exit 1"))
     return undefined;
-  const now = new Date(server.nowMs);
+  const now = new Date(server.clockMs);
   return isBackingOff
     ? { waiting: { reason: "CrashLoopBackOff", message: "restarting the failed container" } }
     : {
@@ -66,7 +62,7 @@ function findFailure(
 }
 
 export function recordWarning(
-  server: SimulatedApiServer,
+  server: ValidatingKube,
   { kind, metadata: { name, uid } }: KubeObject,
   reason: string,
   message: string,
@@ -85,7 +81,7 @@ export function recordWarning(
 }
 
 /** Starts or resizes the containers of a scheduled pod. A crashing container alternates between two states. */
-export function runPod(server: SimulatedApiServer, pod: Pod): void {
+export function runPod(server: ValidatingKube, pod: Pod): void {
   if (server.isOnLostNode(pod)) return;
   const spec = pod.spec!;
   const mounted = listContainers(spec).flatMap(({ volumeMounts = [] }) =>

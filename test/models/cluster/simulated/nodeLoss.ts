@@ -3,7 +3,8 @@ import type { MySQLCluster } from "../../../../api/kinds/mysqlcluster";
 import type { MySQLOperation } from "../../../../api/kinds/mysqloperation";
 import { toObjectRef, type Pod } from "../../../../lib/kube/objects";
 import { INITIAL_SPECS } from "../environment";
-import { merge, type Fields } from "../schema";
+import { merge } from "../../../kit/controller/mergePatch";
+import type { Fields } from "../schema";
 import { SimulatedEnvironment } from "./environment";
 
 export const REPLACE_AFTER_MS = 600_000;
@@ -32,7 +33,7 @@ export class NodeLossSimulation {
   }
 
   get status() {
-    return this.server.find<MySQLCluster>("MySQLCluster", "shop")!.status!;
+    return this.server.findByName<MySQLCluster>("MySQLCluster", "shop")!.status!;
   }
 
   get operations(): MySQLOperation[] {
@@ -44,13 +45,13 @@ export class NodeLossSimulation {
   }
 
   findPod(instance: string): Pod | undefined {
-    return this.server.find<Pod>("Pod", `${instance}-0`);
+    return this.server.findByName<Pod>("Pod", `${instance}-0`);
   }
 
   /** Returns undefined once the claim is marked for deletion. */
   findIntactClaimUid(instance: string, volume = "data"): string | undefined {
     const { uid, deletionTimestamp } =
-      this.server.find("PersistentVolumeClaim", `${volume}-${instance}-0`)?.metadata ?? {};
+      this.server.findByName("PersistentVolumeClaim", `${volume}-${instance}-0`)?.metadata ?? {};
     return deletionTimestamp === undefined ? uid : undefined;
   }
 
@@ -93,7 +94,7 @@ export class NodeLossSimulation {
 
   private setNodeReadiness(node: string, status: string): void {
     const conditions = [{ type: "Ready", status, lastTransitionTime: this.server.timestamp }];
-    this.server.update(this.server.find("Node", node)!, { status: { conditions } });
+    this.server.update(this.server.findByName("Node", node)!, { status: { conditions } });
     this.agents.advance();
   }
 

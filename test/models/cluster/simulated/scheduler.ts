@@ -3,7 +3,7 @@ import type { V1PodAffinityTerm, V1PodSpec } from "@kubernetes/client-node";
 import { isNodeReady, type KubeNode } from "../../../../capabilities/core/restarts/preflight/nodeFit";
 import type { KubeObject, Pod } from "../../../../lib/kube/objects";
 import type { Fields } from "../schema";
-import type { SimulatedApiServer } from "./apiServer";
+import type { ValidatingKube } from "./apiServer";
 import { listContainers, toAmount, type Claim } from "./validation";
 
 const ALLOCATABLE = { cpu: "8", memory: "24Gi", "ephemeral-storage": "100Gi", pods: "110" };
@@ -45,11 +45,12 @@ export function findInsufficientResource(spec: V1PodSpec): string | undefined {
   )?.[0];
 }
 
-function findVolumeMismatch(server: SimulatedApiServer, pod: Pod, node: KubeObject): string | undefined {
+function findVolumeMismatch(server: ValidatingKube, pod: Pod, node: KubeObject): string | undefined {
   for (const name of listClaimNames(pod)) {
-    const claim = server.find<Claim>("PersistentVolumeClaim", name);
+    const claim = server.findByName<Claim>("PersistentVolumeClaim", name);
     if (!claim) return `persistentvolumeclaim "${name}" not found`;
-    if (!server.find("StorageClass", claim.spec?.storageClassName)) return "unbound PersistentVolumeClaims";
+    if (!server.findByName("StorageClass", claim.spec?.storageClassName))
+      return "unbound PersistentVolumeClaims";
     if ((claim.metadata.annotations?.[SELECTED_NODE] ?? node.metadata.name) !== node.metadata.name)
       return "volume node affinity conflict";
   }
@@ -90,7 +91,7 @@ function findNodeMismatch(pod: Pod, node: KubeObject, neighbours: readonly Pod[]
 }
 
 /** Places a pod on the emptiest node that suits it, and binds its claims to that node. */
-export function schedulePod(server: SimulatedApiServer, pod: Pod): void {
+export function schedulePod(server: ValidatingKube, pod: Pod): void {
   if (pod.spec?.schedulerName !== "default-scheduler") return;
   const nodes = server.all<KubeNode>("Node").filter(isNodeReady);
   const candidates = nodes
@@ -115,7 +116,7 @@ export function schedulePod(server: SimulatedApiServer, pod: Pod): void {
   for (const name of listClaimNames(pod)) bindClaim(server, name, nodeName);
 }
 
-function bindClaim(server: SimulatedApiServer, name: string, nodeName: string): void {
+function bindClaim(server: ValidatingKube, name: string, nodeName: string): void {
   const matchExpressions = [{ key: "kubernetes.io/hostname", operator: "In", values: [nodeName] }];
   server.store({
     apiVersion: "v1",
@@ -123,7 +124,7 @@ function bindClaim(server: SimulatedApiServer, name: string, nodeName: string): 
     metadata: { name: `volume-${name}` },
     spec: { nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } } },
   });
-  server.update(server.find("PersistentVolumeClaim", name)!, {
+  server.update(server.findByName("PersistentVolumeClaim", name)!, {
     metadata: { annotations: { [SELECTED_NODE]: nodeName } },
     spec: { volumeName: `volume-${name}` },
     status: { phase: "Bound" },

@@ -10,10 +10,10 @@ import type {
 import { parseQuantityNanos } from "../../../../api/kinds/quantity";
 import type { KubeObject, Pod, StatefulSet } from "../../../../lib/kube/objects";
 import { KubeError } from "../../../../lib/kube/port";
-import { merge } from "../schema";
+import { merge } from "../../../kit/controller/mergePatch";
 
 interface ObjectLookup {
-  find<T extends KubeObject>(kind: string, name?: string): T | undefined;
+  findByName<T extends KubeObject>(kind: string, name?: string): T | undefined;
 }
 
 export type Claim = KubeObject & Pick<V1PersistentVolumeClaim, "spec" | "status">;
@@ -60,11 +60,12 @@ function* findRejections(server: ObjectLookup, object: KubeObject): Generator<Re
       RuntimeClass: spec.runtimeClassName,
     };
     for (const [target, name] of Object.entries(references))
-      if (name !== undefined && !server.find(target, name)) yield [403, `${target} "${name}" not found`];
+      if (name !== undefined && !server.findByName(target, name))
+        yield [403, `${target} "${name}" not found`];
   }
   if (["StatefulSet", "Deployment", "DaemonSet", "Job"].includes(kind)) {
     const { template, volumeClaimTemplates } = (object as StatefulSet).spec!;
-    const previous = server.find<StatefulSet>(kind, metadata.name);
+    const previous = server.findByName<StatefulSet>(kind, metadata.name);
     yield* validateMetadata(template.metadata ?? {});
     // Server-side apply reports a value of the wrong type as an internal error.
     yield* validatePodSpec(
@@ -116,13 +117,16 @@ function* validateContainer(
 }
 
 function* validateClaim(server: ObjectLookup, { kind, metadata, spec = {} }: Claim): Generator<Rejection> {
-  const previous = server.find<Claim>(kind, metadata.name);
+  const previous = server.findByName<Claim>(kind, metadata.name);
   if (!previous || isDeepStrictEqual(previous.spec, spec)) return;
   const { phase, capacity } = previous.status!;
   if (phase !== "Bound" || previous.spec?.storageClassName !== spec.storageClassName)
     yield [422, "spec: Forbidden: only the requested size of a bound claim can change"];
   if (toAmount(spec.resources?.requests?.["storage"]) < toAmount(capacity?.["storage"]))
     yield [422, "spec.resources.requests.storage: Forbidden: less than status.capacity"];
-  if (!server.find<KubeObject & V1StorageClass>("StorageClass", spec.storageClassName)?.allowVolumeExpansion)
+  if (
+    !server.findByName<KubeObject & V1StorageClass>("StorageClass", spec.storageClassName)
+      ?.allowVolumeExpansion
+  )
     yield [403, "the StorageClass does not support resize"];
 }

@@ -1,9 +1,9 @@
 /** Simulates Kubernetes' controllers for StatefulSets, Deployments, DaemonSets and volumes. Jobs never start. */
 import type { KubeObject, Pod, StatefulSet } from "../../../../lib/kube/objects";
 import { KubeError } from "../../../../lib/kube/port";
-import { merge } from "../schema";
+import { merge } from "../../../kit/controller/mergePatch";
 import { EXISTING } from "../values";
-import { NAMESPACE, type SimulatedApiServer } from "./apiServer";
+import { NAMESPACE, type ValidatingKube } from "./apiServer";
 import { recordWarning, runPod } from "./kubelet";
 import { listClaimNames, schedulePod } from "./scheduler";
 import type { Claim } from "./validation";
@@ -22,7 +22,8 @@ export const STORAGE_CLASSES = EXISTING.storageClasses.map((name, index) => ({
 const steadyPods = new WeakSet<KubeObject>();
 
 /** A new pod starts one call after it was created, so that the controller sees it pending. */
-export function advanceKubernetes(server: SimulatedApiServer): void {
+export function advanceKubernetes(server: ValidatingKube): void {
+  server.collectGarbage();
   runKubelets(server);
   for (const claim of server.all<Claim>("PersistentVolumeClaim")) syncClaim(server, claim);
   for (const set of server.all<StatefulSet>("StatefulSet")) syncStatefulSet(server, set);
@@ -49,7 +50,7 @@ export function advanceKubernetes(server: SimulatedApiServer): void {
   }
 }
 
-function syncClaim(server: SimulatedApiServer, claim: Claim): void {
+function syncClaim(server: ValidatingKube, claim: Claim): void {
   const { metadata, spec, status } = claim;
   const usesClaim = (pod: Pod) =>
     pod.spec?.nodeName !== undefined && listClaimNames(pod).includes(metadata.name);
@@ -61,16 +62,16 @@ function syncClaim(server: SimulatedApiServer, claim: Claim): void {
   });
 }
 
-const buildOwnerReferences = ({ apiVersion, kind, metadata: { name, uid } }: KubeObject) => [
+export const buildOwnerReferences = ({ apiVersion, kind, metadata: { name, uid } }: KubeObject) => [
   { apiVersion, kind, name, uid },
 ];
 
 /** Returns the pod's volume, or undefined while the previous claim is being deleted. */
-function ensureClaim(server: SimulatedApiServer, set: StatefulSet, template: Claim) {
+function ensureClaim(server: ValidatingKube, set: StatefulSet, template: Claim) {
   const { selector, persistentVolumeClaimRetentionPolicy } = set.spec!;
   const claimName = `${template.metadata.name}-${set.metadata.name}-0`;
   const metadata = { name: claimName, namespace: NAMESPACE, labels: selector.matchLabels };
-  const existing = server.find<Claim>("PersistentVolumeClaim", claimName);
+  const existing = server.findByName<Claim>("PersistentVolumeClaim", claimName);
   if (existing?.metadata.deletionTimestamp !== undefined) return undefined;
   const claim = existing ?? merge(template, { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata });
   const isOwned = persistentVolumeClaimRetentionPolicy?.whenDeleted === "Delete";
@@ -81,11 +82,11 @@ function ensureClaim(server: SimulatedApiServer, set: StatefulSet, template: Cla
   return { name: template.metadata.name, persistentVolumeClaim: { claimName } };
 }
 
-function syncStatefulSet(server: SimulatedApiServer, set: StatefulSet): void {
+function syncStatefulSet(server: ValidatingKube, set: StatefulSet): void {
   const { replicas, template, volumeClaimTemplates = [] } = set.spec!;
   const name = `${set.metadata.name}-0`;
   const ownerReferences = buildOwnerReferences(set);
-  const pod = server.find<Pod>("Pod", name);
+  const pod = server.findByName<Pod>("Pod", name);
   server.update(set, { status: { observedGeneration: set.metadata.generation } });
   if (replicas === 0) return pod && server.remove(pod);
   const claimed = volumeClaimTemplates.map((claim) => ensureClaim(server, set, claim as Claim));
@@ -109,13 +110,13 @@ function syncStatefulSet(server: SimulatedApiServer, set: StatefulSet): void {
   }
 }
 
-function runKubelets(server: SimulatedApiServer): void {
+function runKubelets(server: ValidatingKube): void {
   for (const pod of server.all<Pod>("Pod")) {
     if (pod.spec?.nodeName === undefined || steadyPods.has(pod)) continue;
     runPod(server, pod);
     if (
       pod.status?.containerStatuses?.every(({ ready }) => ready) &&
-      server.find("Pod", pod.metadata.name) === pod
+      server.findByName("Pod", pod.metadata.name) === pod
     )
       steadyPods.add(pod);
   }
