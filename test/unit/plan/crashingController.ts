@@ -6,8 +6,8 @@ import { ConvergingClusterSimulation } from "./simulatedCluster";
 
 /** The mutating methods of the Kubernetes and agent clients. */
 const WRITES = new Set([
-  ...["apply", "create", "patch", "patchStatus", "delete", "release"],
-  ...["putIntent", "transfer", "renew", "restore"],
+  ...["apply", "create", "patch", "patchStatus", "delete", "deleteAndOrphan"],
+  ...["putIntent", "transfer", "upgradeAgent", "restore"],
 ]);
 
 /**
@@ -88,7 +88,7 @@ export class CrashInjectingCluster extends ConvergingClusterSimulation {
       this.isControllerDead = true;
       throw new ControllerCrashedError("killed");
     }
-    const { leader } = this.agents;
+    const { leader } = this.agents.state;
     const running = this.listInstancesWith("Pod", "");
     const lost = victim === "primary's node" ? leader : running.find((name) => name !== leader);
     this.kube.objects.delete(`Pod retail/${lost}-0`);
@@ -100,14 +100,13 @@ export class CrashInjectingCluster extends ConvergingClusterSimulation {
     const specs = (kind: string): object =>
       Object.fromEntries(
         kube
-          .all(kind)
-          .map((one) => one as KubeObject & { spec?: object; data?: object })
+          .all<KubeObject & { spec?: object; data?: object }>(kind)
           .map(({ metadata: { name, labels }, spec, data }) => [name, { labels, spec, data }])
           .sort(([a], [b]) => (String(a) < String(b) ? -1 : 1)),
       );
     const kinds = ["StatefulSet", "PersistentVolumeClaim", "Service", "ConfigMap", "PodDisruptionBudget"];
     const intents = this.listInstancesWith("Pod", "").map((name) => {
-      const { members, onlineConfig } = agents.getLatestIntent(name) ?? {};
+      const { members, onlineConfig } = agents.findAgent(name)?.disk.intent ?? {};
       return [name, { members, onlineConfig }] as const;
     });
     const { phase, ready, instances } = this.cluster().status ?? {};

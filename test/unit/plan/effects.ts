@@ -90,7 +90,7 @@ function snapshot({ kube, agents }: ConvergingClusterSimulation): Snapshot {
     isThere(`Pod retail/${resourceNames.pod(set)}`);
   return {
     outdatedAgents: new Set(
-      [...agents.bundleByInstance].flatMap(([name, sha256]) => (sha256 === "old" ? [name] : [])),
+      [...agents.members].flatMap(([name, { bundle }]) => (bundle?.sha256 === "old" ? [name] : [])),
     ),
     statefulSets: named("StatefulSet").filter(hasRun),
     services: named("Service"),

@@ -3,13 +3,12 @@
  * change is complete.
  */
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
-import { usesEphemeralStorage } from "../../../api/kinds/ephemeralStorage";
 import type { KubeObject, KubeObjectRef, Pod, StatefulSet } from "../../../lib/kube/objects";
 import { FakeKube, buildSampleCluster } from "../../kit/controller/fakes";
 import { createFakeControllerDependencies, ClusterTestHarness } from "../../kit/controller/clusterHarness";
+import { SimulatedAgents } from "../../models/cluster/simulated/agents";
 import type { Claim } from "../../models/cluster/simulated/validation";
 import { buildOwnerReferences } from "../../models/cluster/simulated/workloads";
-import { SimulatedRaftAgents } from "./simulatedAgents";
 
 interface SpecPatch {
   readonly replicas?: number;
@@ -35,15 +34,18 @@ const STABLE_PHASES = new Set(["Ready", "Stopped", "Paused"]);
 
 export class ConvergingClusterSimulation extends ClusterTestHarness {
   override readonly kube = new RecordingKube(() => this.nowMs);
-  override readonly agents: SimulatedRaftAgents;
+  override readonly agents: SimulatedAgents;
   private choiceIndex = 0;
 
   /** `choices` selects the winning candidate in each successive election. */
   constructor(choices: readonly number[]) {
     super();
-    const choose = <T>(candidates: readonly T[]): T | undefined =>
-      candidates[(choices[this.choiceIndex++ % choices.length] ?? 0) % Math.max(1, candidates.length)];
-    this.agents = new SimulatedRaftAgents((action) => this.kube.calls.push(action), choose);
+    this.agents = new SimulatedAgents(this.kube, {
+      mysqldMebibytes: 1,
+      chooseLeader: (candidates) =>
+        candidates[(choices[this.choiceIndex++ % choices.length] ?? 0) % candidates.length],
+      onAction: (action) => this.kube.calls.push(action),
+    });
     this.dependencies = createFakeControllerDependencies(this.kube, this.agents, () => this.nowMs);
   }
 
@@ -72,12 +74,8 @@ export class ConvergingClusterSimulation extends ClusterTestHarness {
       const objects = this.kube.objects.size;
       await this.reconcile();
       this.syncStatefulSets();
-      const { status, metadata, spec } = this.cluster();
-      const pods = this.listInstancesWith("Pod", "");
-      this.agents.tick(
-        pods,
-        usesEphemeralStorage(spec) ? pods : this.listInstancesWith("PersistentVolumeClaim", "data-"),
-      );
+      this.agents.advance();
+      const { status, metadata } = this.cluster();
       const isResting =
         STABLE_PHASES.has(status?.phase ?? "") && status?.observedGeneration === metadata.generation;
       const isQuiet = before === this.listActions().length && objects === this.kube.objects.size;
@@ -101,7 +99,7 @@ export class ConvergingClusterSimulation extends ClusterTestHarness {
   override syncStatefulSets(): void {
     this.releaseDeletedClaims();
     for (const set of this.kube.all<StatefulSet>("StatefulSet")) this.syncStatefulSet(set);
-    this.resize();
+    this.runKubelet();
     for (const { kind, metadata } of this.kube.collectGarbage())
       if (kind === "PersistentVolumeClaim") this.kube.calls.push(`delete ${kind} retail/${metadata.name}`);
     this.releaseDeletedClaims();
@@ -119,7 +117,6 @@ export class ConvergingClusterSimulation extends ClusterTestHarness {
     if (pod) return void kube.update(pod, { metadata });
     const status = { phase: "Running", podIP: "10.0.0.1" };
     kube.update(template as Pod, { apiVersion: "v1", kind: "Pod", metadata, status });
-    this.agents.start(set.metadata.name, volumeClaimTemplates === undefined);
   }
 
   /** Kubernetes keeps a deleted claim until no pod uses it. */
@@ -131,10 +128,14 @@ export class ConvergingClusterSimulation extends ClusterTestHarness {
     }
   }
 
-  /** Simulates the kubelet, which applies each container's resources and reports them in the status. */
-  private resize(): void {
+  /** Simulates the kubelet, which starts each container, applies its resources and reports them in the status. */
+  private runKubelet(): void {
     for (const pod of this.kube.all<Pod>("Pod")) {
-      const containerStatuses = pod.spec?.containers.map(({ name, resources }) => ({ name, resources }));
+      const containerStatuses = pod.spec?.containers.map(({ name, resources }) => ({
+        name,
+        resources,
+        state: { running: {} },
+      }));
       this.kube.update(pod, { status: { containerStatuses } });
     }
   }

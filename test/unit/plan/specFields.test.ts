@@ -59,7 +59,10 @@ function snapshotManagedState(cluster: ConvergingClusterSimulation): Readonly<Re
   });
   const intents = cluster
     .listInstancesWith("Pod", "")
-    .map((name): [string, unknown] => [`intent of ${name}`, normalise(cluster.agents.getLatestIntent(name))]);
+    .map((name): [string, unknown] => [
+      `intent of ${name}`,
+      normalise(cluster.agents.findAgent(name)?.disk.intent),
+    ]);
   return Object.fromEntries([...shown, ...intents].sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 

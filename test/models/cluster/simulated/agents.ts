@@ -1,30 +1,42 @@
-/** Simulates the agents in the running pods: elections, membership, fencing, crashes and lack of memory. */
-import type { AgentAddress, AgentTlsCredentials } from "../../../../lib/agentClient/client";
+/** Simulates the agents in the running pods: elections, membership, updates, fencing, crashes and lack of memory. */
+import type { AgentAddress, AgentBundle, AgentTlsCredentials } from "../../../../lib/agentClient/client";
 import { LABEL } from "../../../../api/kinds/labels";
 import { computeElectionQuorum } from "../../../../api/plan/quorum";
 import type { ClusterIntent } from "../../../../api/wire/intent";
 import type { FailoverRecord, MemberStatus } from "../../../../api/wire/memberStatus";
 import type { SwitchoverRequest } from "../../../../api/wire/transfer";
 import type { Pod } from "../../../../lib/kube/objects";
+import type { FakeKube } from "../../../kit/controller/apiServer";
 import { FakeAgents, buildSampleMemberStatus, buildSamplePrimarySlice } from "../../../kit/controller/fakes";
-import type { ValidatingKube } from "./apiServer";
+import { NAMESPACE } from "./apiServer";
 import { hasMemoryLimitBelow } from "./validation";
 
-/** The memory that an idle instance uses (docs/sizing.md). */
-const IDLE_MEBIBYTES = 770;
 const WITNESS = "shop-witness";
+
+export interface AgentSimulationOptions {
+  /** The memory that mysqld uses. It does not start under a lower limit. */
+  readonly mysqldMebibytes: number;
+  readonly mysqlVersion?: string;
+  readonly isUnreachable?: (pod: Pod) => boolean;
+  /** Picks the winner of an election. Defaults to the first candidate. */
+  readonly chooseLeader?: (candidates: readonly string[]) => string | undefined;
+  /** Receives switchovers and agent updates, such as "switchover shop-0". */
+  readonly onAction?: (action: string) => void;
+}
 
 /** What an agent keeps on its volume. */
 interface Disk {
   readonly memberId: string;
   intent?: ClusterIntent;
+  lastElectionWon?: FailoverRecord;
   lastExit?: MemberStatus["lastEnd"];
   /** Overrides the agent's status, for faults that are not simulated. */
   statusOverride?: Partial<MemberStatus>;
 }
 
 interface GroupState {
-  readonly disksByClaimUid: Record<string, Disk>;
+  /** By the UID of the claim, or of the pod if its storage is ephemeral. */
+  readonly disksByUid: Record<string, Disk>;
   /** Member IDs. A member with a new volume has a new ID. */
   voters: string[];
   membershipVersion: number;
@@ -36,6 +48,7 @@ interface GroupState {
 
 interface RunningAgent {
   readonly name: string;
+  readonly podUid: string;
   readonly disk: Disk;
   readonly isOutOfMemory: boolean;
 }
@@ -49,19 +62,23 @@ const listWantedVoters = (intent: ClusterIntent | undefined): string[] =>
 
 export class SimulatedAgents extends FakeAgents {
   runningAgents: readonly RunningAgent[] = [];
+  /** The SHA-256 of the agent that new pods start with. */
+  releaseSha256 = "old";
+  private readonly bundleByPodUid: Record<string, string> = {};
 
   constructor(
-    private readonly server: ValidatingKube,
-    readonly state: GroupState = { disksByClaimUid: {}, voters: [], membershipVersion: 1 },
+    private readonly server: FakeKube,
+    private readonly options: AgentSimulationOptions,
+    readonly state: GroupState = { disksByUid: {}, voters: [], membershipVersion: 1 },
   ) {
     super();
   }
 
-  override async putIntent({ host }: AgentAddress, _credentials: AgentTlsCredentials, intent: ClusterIntent) {
-    const agent = this.findAgent(parseInstance(host));
+  override async putIntent(address: AgentAddress, credentials: AgentTlsCredentials, intent: ClusterIntent) {
+    const agent = this.findAgent(parseInstance(address.host));
     if (!agent) throw new Error("connection refused");
     agent.disk.intent = intent;
-    return { generation: intent.generation };
+    return super.putIntent(address, credentials, intent);
   }
 
   override async transfer(
@@ -69,12 +86,25 @@ export class SimulatedAgents extends FakeAgents {
     _credentials?: AgentTlsCredentials,
     request?: SwitchoverRequest,
   ) {
-    const target = this.listCandidates().find(
-      (name) => name !== this.state.leader && name === (request?.to ?? name),
-    );
-    if (parseInstance(host) !== this.state.leader || target === undefined)
-      return { accepted: false, reason: "no eligible target" } as const;
-    return { accepted: true, term: this.elect(target, "transfer") } as const;
+    const isLeader = parseInstance(host) === this.state.leader;
+    const term = isLeader
+      ? this.switchOver("switchover", (name) => name === (request?.to ?? name))
+      : undefined;
+    if (term === undefined) return { accepted: false, reason: "no eligible target" } as const;
+    return { accepted: true, term } as const;
+  }
+
+  /** A leader switches over before its agent restarts with the new bundle. */
+  override async upgradeAgent(
+    { host }: AgentAddress,
+    _credentials: AgentTlsCredentials,
+    { sha256 }: AgentBundle,
+  ) {
+    const { name, podUid } = this.findAgent(parseInstance(host))!;
+    if (name === this.state.leader) this.switchOver("switchover");
+    this.options.onAction?.(`renew ${name}`);
+    this.bundleByPodUid[podUid] = sha256;
+    return { sha256, restarts: true };
   }
 
   override async verify() {
@@ -97,21 +127,21 @@ export class SimulatedAgents extends FakeAgents {
   }
 
   advance(): void {
-    const { state, server } = this;
+    const { state, server, options } = this;
     this.runningAgents = server
       .all<Pod>("Pod")
-      .flatMap((pod) => (server.isOnLostNode(pod) ? [] : this.readAgent(pod)));
-    if (state.voters.length === 0 && this.runningAgents.every(({ disk }) => disk.intent))
-      state.voters = this.runningAgents.map(({ disk }) => disk.memberId);
+      .flatMap((pod) => (options.isUnreachable?.(pod) ? [] : this.readAgent(pod)));
+    if (state.voters.length === 0) this.bootstrap();
     const candidates = this.listCandidates();
     if (!candidates.includes(state.leader ?? "")) {
       state.leader = undefined;
-      if (candidates[0] !== undefined) this.elect(candidates[0], state.election ? "restart" : "bootstrap");
+      const winner = this.chooseLeader(candidates);
+      if (winner !== undefined) this.elect(winner, state.election ? "restart" : "bootstrap");
     } else this.changeMembership();
     this.members.clear();
     for (const agent of this.runningAgents) this.members.set(agent.name, this.buildStatus(agent));
     const slice = buildSamplePrimarySlice(undefined, `${state.leader}-0`);
-    server.update(server.findByName(slice.kind, slice.metadata.name) ?? slice, {
+    server.update(server.find(`${slice.kind} ${NAMESPACE}/${slice.metadata.name}`) ?? slice, {
       endpoints: state.leader === undefined ? [] : slice.endpoints,
     });
   }
@@ -120,14 +150,40 @@ export class SimulatedAgents extends FakeAgents {
     const container = status?.containerStatuses?.[0];
     if (metadata.labels?.[LABEL.component] !== "instance" || !container?.state?.running) return [];
     const name = metadata.name.replace(/-0$/, "");
-    const uid = this.server.findByName("PersistentVolumeClaim", `data-${metadata.name}`)?.metadata.uid ?? "";
-    const disk = (this.state.disksByClaimUid[uid] ??= { memberId: `${name}.${parseInt(uid)}` });
-    const isOutOfMemory = name !== WITNESS && hasMemoryLimitBelow(container, `${IDLE_MEBIBYTES}Mi`);
-    return [{ name, disk, isOutOfMemory }];
+    const podUid = metadata.uid ?? "";
+    const uid =
+      this.server.find(`PersistentVolumeClaim ${NAMESPACE}/data-${metadata.name}`)?.metadata.uid ?? podUid;
+    const disk = (this.state.disksByUid[uid] ??= { memberId: `${name}.${parseInt(uid)}` });
+    this.bundleByPodUid[podUid] ??= this.releaseSha256;
+    const isOutOfMemory =
+      name !== WITNESS && hasMemoryLimitBelow(container, `${this.options.mysqldMebibytes}Mi`);
+    return [{ name, podUid, disk, isOutOfMemory }];
   }
 
-  private findAgent(name: string | undefined): RunningAgent | undefined {
+  findAgent(name: string | undefined): RunningAgent | undefined {
     return this.runningAgents.find((agent) => agent.name === name);
+  }
+
+  /** The group forms once all its voters have received an intent. */
+  private bootstrap(): void {
+    const voters = listWantedVoters(this.runningAgents[0]?.disk.intent).map((name) => this.findAgent(name));
+    if (voters.every((agent) => agent?.disk.intent))
+      this.state.voters = voters.map((agent) => agent!.disk.memberId);
+  }
+
+  private chooseLeader(candidates: readonly string[]): string | undefined {
+    return candidates.length > 0 ? (this.options.chooseLeader?.(candidates) ?? candidates[0]) : undefined;
+  }
+
+  /** Returns the new term, or undefined if no candidate is eligible. */
+  private switchOver(action: string, isEligible = (_name: string) => true): number | undefined {
+    const { leader } = this.state;
+    const target = this.chooseLeader(
+      this.listCandidates().filter((name) => name !== leader && isEligible(name)),
+    );
+    if (target === undefined) return undefined;
+    this.options.onAction?.(`${action} ${leader}`);
+    return this.elect(target, "transfer");
   }
 
   private listLiveVoters(): RunningAgent[] {
@@ -147,7 +203,9 @@ export class SimulatedAgents extends FakeAgents {
     const term = (state.election?.term ?? 0) + 1;
     state.election = { at: this.server.timestamp, term, from: state.leader, to, reason, phasesMs: {} };
     state.leader = to;
-    state.rejectsWrites = this.findAgent(to)?.disk.intent?.readOnly === true;
+    const { disk } = this.findAgent(to)!;
+    disk.lastElectionWon = state.election;
+    state.rejectsWrites = disk.intent?.readOnly === true;
     return term;
   }
 
@@ -163,11 +221,7 @@ export class SimulatedAgents extends FakeAgents {
     // Like the real leader, this removes unresponsive voters first, so that the others keep their majority.
     const leaving = joining?.name ?? unwanted.find((name) => !this.findAgent(name)) ?? unwanted[0];
     if (leaving === undefined) return;
-    if (leaving === state.leader) {
-      const successor = this.listCandidates().find((name) => wanted.includes(name));
-      if (successor !== undefined) this.elect(successor, "transfer");
-      return;
-    }
+    if (leaving === state.leader) return void this.switchOver("leaves", (name) => wanted.includes(name));
     state.voters = [
       ...state.voters.filter((id) => parseMemberName(id) !== leaving),
       ...(joining ? [joining.disk.memberId] : []),
@@ -192,10 +246,12 @@ export class SimulatedAgents extends FakeAgents {
       leader,
       ready: runsMysqld(agent) && leader !== undefined,
       mysqld: runsMysqld(agent) ? "running" : "down",
-      mysqlVersion: "9.7.4",
-      mysqldBytes: runsMysqld(agent) ? IDLE_MEBIBYTES * 2 ** 20 : undefined,
+      mysqlVersion: this.options.mysqlVersion,
+      bundle: { sha256: this.bundleByPodUid[agent.podUid]! },
+      mysqldBytes: runsMysqld(agent) ? this.options.mysqldMebibytes * 2 ** 20 : undefined,
       lagMs: 0,
       lastEnd: disk.lastExit,
+      lastFailover: disk.lastElectionWon,
       fences: true,
       fenced: findFence(agent),
       ...(agent.isOutOfMemory && { cause: "mysqld was killed by SIGKILL", causeReason: "OutOfMemory" }),
@@ -209,7 +265,6 @@ export class SimulatedAgents extends FakeAgents {
         },
       }),
       ...(name === leader && {
-        lastFailover: election,
         refusesWrites: this.state.rejectsWrites,
         quorum: {
           voters: voters.length,

@@ -44,6 +44,18 @@ export const QUICK_FORM: SequenceProfile = {
   start: (spec) => SimulatedEnvironment.start(spec),
 };
 
+/** The memory that an idle instance uses (docs/sizing.md). */
+const IDLE_MEBIBYTES = 770;
+
+function createAgents(server: ValidatingKube, state?: SimulatedAgents["state"]): SimulatedAgents {
+  const isUnreachable = (pod: Pod) => server.isOnLostNode(pod);
+  return new SimulatedAgents(
+    server,
+    { mysqldMebibytes: IDLE_MEBIBYTES, mysqlVersion: "9.7.4", isUnreachable },
+    state,
+  );
+}
+
 const convergedBySpec = new Map<Fields, SimulatedEnvironment>();
 
 export class SimulatedEnvironment implements Environment {
@@ -53,7 +65,7 @@ export class SimulatedEnvironment implements Environment {
 
   private constructor(
     readonly server: ValidatingKube,
-    readonly agents = new SimulatedAgents(server),
+    readonly agents = createAgents(server),
   ) {
     const settings = merge(SAMPLE_CONTROLLER_SETTINGS, { images: { engine: "mysql" } });
     const now = () => new Date(server.clockMs);
@@ -103,10 +115,7 @@ export class SimulatedEnvironment implements Environment {
     const original = convergedBySpec.get(spec) ?? (await SimulatedEnvironment.create(spec));
     convergedBySpec.set(spec, original);
     const server = original.server.copy();
-    return new SimulatedEnvironment(
-      server,
-      new SimulatedAgents(server, structuredClone(original.agents.state)),
-    );
+    return new SimulatedEnvironment(server, createAgents(server, structuredClone(original.agents.state)));
   }
 
   private static async create(spec: Fields): Promise<SimulatedEnvironment> {
