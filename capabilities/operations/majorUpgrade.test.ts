@@ -280,7 +280,7 @@ describe("a direct edit of spec.version", () => {
 
 test.each(["operation", "edit"])("an %s replaces one released agent to run the check", async (way) => {
   const harness = await UpgradeHarness.create();
-  harness.dependencies = { ...harness.dependencies, bundle: { sha256: "new" } };
+  harness.dependencies = { ...harness.dependencies, bundle: { code: Buffer.from("agent"), sha256: "new" } };
   harness.agents.checkUpgrade = async ({ host }) => {
     if (host.startsWith("shop-2") && harness.agents.requests.length > 0) return [NATIVE];
     throw new AgentTooOldError("it is of an older release");

@@ -306,8 +306,7 @@ describe("the schedule controller", () => {
     harness.kube.put(schedule());
     harness.kube.create = async (object) => {
       if (object.kind === "MySQLBackup") throw new KubeError(422, "create", "spec.store: no");
-      harness.kube.put(object);
-      return true;
+      return harness.kube.write(object);
     };
     await harness.sweep();
     await harness.sweep();

@@ -6,7 +6,7 @@ import { describeWatches } from "../../permissions";
 import { listCachedKinds } from "../../watching";
 import { CachedReconcileRunner, ReadOnlyReconcile } from "./cachedRun";
 import { buildSampleCluster, FakeKube } from "../../../test/kit/controller/fakes";
-import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
+import type { MySQLCluster, MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import { ArchiveTestHarness } from "../../../test/kit/controller/archiveHarness";
 import { SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
 import { ClusterTestHarness, SAMPLE_VOTER_NAMES } from "../../../test/kit/controller/clusterHarness";
@@ -76,7 +76,7 @@ async function startCachedController(harness = new ClusterTestHarness()) {
     await idleRunner.run({ ...harness.dependencies, kube }, "retail/shop");
     return [...requests];
   };
-  return { world: harness, watched, cache, run, resting: idleRunner };
+  return { harness, watched, cache, run, resting: idleRunner };
 }
 
 async function createIdleCluster(harness = new ClusterTestHarness(), spec: MySQLClusterSpec = {}) {
@@ -127,7 +127,7 @@ test("updates the recovery window with one request, and only after new commits",
 });
 
 test("writes volatile values every five minutes, and rereads everything once an hour", async () => {
-  const { world: harness, run, watched, cache } = await createIdleCluster();
+  const { harness, run, watched, cache } = await createIdleCluster();
   commit(harness, 1_000);
   await run();
   watched.deliver();
@@ -144,7 +144,7 @@ test("writes volatile values every five minutes, and rereads everything once an 
 });
 
 test("does not write volatile values over a version that the watch has not delivered", async () => {
-  const { world: harness, run, cache } = await createIdleCluster();
+  const { harness, run, cache } = await createIdleCluster();
   harness.applySpec({ instances: 5 });
   commit(harness, 1_000);
   for (let sweep = 1; sweep <= 10; sweep += 1) await run();
@@ -153,7 +153,7 @@ test("does not write volatile values over a version that the watch has not deliv
 });
 
 test("reads from the API server before any write", async () => {
-  const { world: harness, watched, run, cache } = await createIdleCluster();
+  const { harness, watched, run, cache } = await createIdleCluster();
   harness.applySpec({ instances: 5 });
   expect(await run()).toEqual([]); // The watch has not delivered the change yet.
   watched.deliver();
@@ -165,7 +165,7 @@ test("reads from the API server before any write", async () => {
 });
 
 test("updates the status when an agent's report no longer matches the cache", async () => {
-  const { world: harness, run, cache } = await createIdleCluster();
+  const { harness, run, cache } = await createIdleCluster();
   // The primary steps down, while the stored status still says Ready.
   const before = harness.agents.members.get("shop-0")!;
   harness.agents.members.set("shop-0", { ...before, role: "replica" });
@@ -176,7 +176,7 @@ test("updates the status when an agent's report no longer matches the cache", as
 });
 
 test("bypasses the cache when a list returns another version of the cluster", async () => {
-  const { world: harness, resting: idleRunner, run, cache } = await createIdleCluster();
+  const { harness, resting: idleRunner, run, cache } = await createIdleCluster();
   harness.applySpec({ instances: 5 });
   idleRunner.verify(harness.kube.all("MySQLCluster"), harness.nowMs + 30_000);
   expect(await run()).toContain("patchStatus");
@@ -185,7 +185,7 @@ test("bypasses the cache when a list returns another version of the cluster", as
 });
 
 test("uses the cache once it has the version that a list returned", async () => {
-  const { world: harness, watched, resting: idleRunner, run, cache } = await createIdleCluster();
+  const { harness, watched, resting: idleRunner, run, cache } = await createIdleCluster();
   harness.kube.put(harness.cluster());
   idleRunner.verify(harness.kube.all("MySQLCluster"), harness.nowMs + 30_000);
   watched.deliver();
@@ -194,7 +194,7 @@ test("uses the cache once it has the version that a list returned", async () => 
 });
 
 test("creates a cluster within its budget of API requests, and makes none for the resulting events", async () => {
-  const { world: harness, watched, run, cache } = await startCachedController();
+  const { harness, watched, run, cache } = await startCachedController();
   const countRequests = async () => {
     watched.deliver();
     return (await run(100)).length;
@@ -217,7 +217,7 @@ test.each([
   { lag: "the MySQLCluster is stale", isDelivered: false },
   { lag: "an intent must be sent", isDelivered: true },
 ])("reads from the API server just after a write if $lag", async ({ isDelivered }) => {
-  const { world: harness, resting: idleRunner, watched, run, cache } = await createIdleCluster();
+  const { harness, resting: idleRunner, watched, run, cache } = await createIdleCluster();
   const cluster = harness.cluster();
   harness.kube.put({ ...cluster, status: { ...cluster.status, image: "outdated" } } as MySQLCluster);
   // This bypass covers only the next reconcile.
@@ -238,7 +238,7 @@ test.each([
   ["apps/v1", "Deployment", resourceNames.link("shop")],
   ["v1", "Service", "shop-obsolete"],
 ])("deletes an obsolete %s %s %s once the watch reports it", async (apiVersion, kind, name) => {
-  const { world: harness, watched, run, cache } = await createIdleCluster();
+  const { harness, watched, run, cache } = await createIdleCluster();
   const labels = buildClusterLabels("shop", "service");
   harness.kube.put({ apiVersion, kind, metadata: { name, namespace: "retail", labels } });
   watched.deliver();
@@ -248,7 +248,7 @@ test.each([
 });
 
 test("keeps the Service of a disabled proxy whose Deployment the watch has not reported", async () => {
-  const { world: harness, watched, run, cache } = await createIdleCluster();
+  const { harness, watched, run, cache } = await createIdleCluster();
   const labels = buildClusterLabels("shop", "service");
   const metadata = { name: resourceNames.proxy("shop"), namespace: "retail", labels };
   harness.kube.put({ apiVersion: "v1", kind: "Service", metadata });
@@ -306,7 +306,7 @@ test("reapplies an object only when it has drifted", async () => {
 });
 
 test("a cached reconcile does not log its refused write as a failure", async () => {
-  const { world: harness, cache } = await startCachedController();
+  const { harness, cache } = await startCachedController();
   const lines: string[] = [];
   const record = (_: object, message: string) => void lines.push(message);
   const log = { info: record, warn: record, error: record };

@@ -65,7 +65,7 @@ test("populates exactly the status fields that the CRD describes", () => {
     ],
     secretProblems: { sourceMismatch: "shop-root is not the writer's" },
     options: { max_connections: "200" },
-    proxies: { desired: 2, ready: 1, isRoutedToProxies: true, routing: "Local" },
+    proxies: { desired: 2, ready: 1, isServing: true, isRoutedToProxies: true, routing: "Local" },
     replacements: [{ name: "shop-2", reason: "Removing", message: "The old voter is being removed." }],
     sourceCluster: { name: "dc1/shop", intent: { clusterId: "d" } },
     volumes: [

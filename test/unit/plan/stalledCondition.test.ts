@@ -197,6 +197,7 @@ describe("the Stalled condition reports a mysqld", () => {
     starting: "starting mysqld",
     rewinding: "discarding transactions",
     cloning: "cloning data",
+    recovering: "recovering its data",
     running: "no primary is reachable",
   } satisfies Record<MysqldPhase, string>;
   test.each(Object.entries(STATES))("that is %s", (mysqld, what) => {

@@ -12,6 +12,13 @@ import {
 import { CHECKOUT_ROOT } from "../../../scripts/lib/directories";
 import { buildSampleCluster } from "../../kit/controller/fakes";
 
+const LOCATION = {
+  cluster: buildSampleCluster(),
+  name: "shop",
+  namespace: "retail",
+  clusterDomain: "cluster.local",
+};
+
 const readObjects = (path) => loadAll(readFileSync(join(CHECKOUT_ROOT, path), "utf8"));
 const listExamples = (kind) =>
   readObjects("examples/policies/tenant.yaml").filter((one) => one.kind === kind);
@@ -33,7 +40,7 @@ test.each(readdirSync(join(CHECKOUT_ROOT, "crds")).filter((file) => file.endsWit
 test.each([buildInstanceNetworkPolicy, buildProxyNetworkPolicy, buildBinlogGatewayNetworkPolicy])(
   "the tenant's policies cover the pods and ports of %o",
   (build) => {
-    const generated = build({ cluster: buildSampleCluster(), name: "shop", namespace: "retail" }, {});
+    const generated = build(LOCATION, {});
     const component = generated.spec.podSelector.matchLabels[LABEL.component];
     const examples = listExamples("NetworkPolicy").filter(({ spec }) =>
       JSON.stringify(spec.podSelector).includes(`"${component}"`),
@@ -43,10 +50,7 @@ test.each([buildInstanceNetworkPolicy, buildProxyNetworkPolicy, buildBinlogGatew
 );
 
 test("a default-deny namespace allows egress to every port of the members", () => {
-  const generated = buildInstanceNetworkPolicy(
-    { cluster: buildSampleCluster(), name: "shop", namespace: "retail" },
-    {},
-  );
+  const generated = buildInstanceNetworkPolicy(LOCATION, {});
   const [{ spec }] = readObjects("examples/policies/default-deny.yaml");
   const allowed = spec.egress.find(({ to }) => to !== undefined).ports.map(({ port }) => port);
   expect(allowed.toSorted()).toEqual(listPorts(generated).toSorted());
