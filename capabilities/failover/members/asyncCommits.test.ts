@@ -15,16 +15,16 @@ test.each([
 ] as const)(
   "reports the risk of data loss for topology %s when the primary reports lossy: %s",
   async (topology, lossy, reason, message) => {
-    const played = new ClusterTestHarness();
-    await played.createReadyCluster({ topology, ...(topology === "async" && { failover: { wait: "5m" } }) });
-    const leader = played.agents.members.get("shop-0")!;
-    played.agents.members.set("shop-0", { ...leader, lossy });
-    await played.reconcile();
-    const condition = played.condition("FaultTolerant");
+    const harness = new ClusterTestHarness();
+    await harness.createReadyCluster({ topology, ...(topology === "async" && { failover: { wait: "5m" } }) });
+    const leader = harness.agents.members.get("shop-0")!;
+    harness.agents.members.set("shop-0", { ...leader, lossy });
+    await harness.reconcile();
+    const condition = harness.condition("FaultTolerant");
     expect(condition.reason).toBe(reason);
     expect(condition.message).toMatch(message);
-    expect(played.cluster().status?.commits).toBe(lossy && "lossy: asynchronous replication");
-    const intentLossy = played.agents.intents
+    expect(harness.cluster().status?.commits).toBe(lossy && "lossy: asynchronous replication");
+    const intentLossy = harness.agents.intents
       .get(buildInstanceHostname("shop", "shop-0", "retail"))
       ?.at(-1)?.lossy;
     expect(intentLossy).toEqual(topology === "async" ? { waitMs: 300_000 } : undefined);

@@ -9,28 +9,28 @@ const ZONE = "topology.kubernetes.io/zone";
 
 /** Places shop-0 (the primary) and shop-1 in zone a, and shop-2 in zone b. */
 async function inZones(): Promise<ClusterTestHarness> {
-  const played = new ClusterTestHarness();
-  await played.createReadyCluster({ failover: { zones: "required" } });
+  const harness = new ClusterTestHarness();
+  await harness.createReadyCluster({ failover: { zones: "required" } });
   for (const [n, zone] of ["a", "a", "b"].entries()) {
-    const pod = played.kube.find<Pod>(`Pod retail/shop-${n}-0`)!;
+    const pod = harness.kube.find<Pod>(`Pod retail/shop-${n}-0`)!;
     const labels = { ...pod.metadata.labels, [ZONE]: zone };
-    played.kube.put({ ...pod, metadata: { ...pod.metadata, labels } });
+    harness.kube.put({ ...pod, metadata: { ...pod.metadata, labels } });
   }
-  await played.reconcile();
-  return played;
+  await harness.reconcile();
+  return harness;
 }
 
-const getSentZones = (played: ClusterTestHarness) =>
-  played.agents.intents.get(buildInstanceHostname("shop", "shop-0", "retail"))?.at(-1)?.zones;
+const getSentZones = (harness: ClusterTestHarness) =>
+  harness.agents.intents.get(buildInstanceHostname("shop", "shop-0", "retail"))?.at(-1)?.zones;
 
 test("keeps the last known zone of an instance without a pod", async () => {
-  const played = await inZones();
+  const harness = await inZones();
   const zones = { rule: "required", of: { "shop-0": "a", "shop-1": "a", "shop-2": "b" } };
-  expect(getSentZones(played)).toEqual(zones);
-  played.kube.objects.delete("Pod retail/shop-2-0");
-  played.agents.members.delete("shop-2");
-  for (let i = 0; i < 3; i += 1) await played.reconcile();
-  expect(getSentZones(played)).toEqual(zones);
+  expect(getSentZones(harness)).toEqual(zones);
+  harness.kube.objects.delete("Pod retail/shop-2-0");
+  harness.agents.members.delete("shop-2");
+  for (let i = 0; i < 3; i += 1) await harness.reconcile();
+  expect(getSentZones(harness)).toEqual(zones);
 });
 
 test.each<[ZoneDurabilityStatus["is"], string[], available: string, message: RegExp | undefined]>([
@@ -55,12 +55,12 @@ test.each<[ZoneDurabilityStatus["is"], string[], available: string, message: Reg
   ],
   ["impossible", [], "True", /^spec\.failover\.zones requests commits in two zones, but no voting instance/],
 ])("reports the conditions for second-zone state %s", async (is, members, available, message) => {
-  const played = await inZones();
-  const leader = played.agents.members.get("shop-0")!;
-  played.agents.members.set("shop-0", { ...leader, secondZone: { is, members } });
-  await played.reconcile();
-  expect(played.condition("Available").status).toBe(available);
-  const { reason, message: said } = played.condition("FaultTolerant");
+  const harness = await inZones();
+  const leader = harness.agents.members.get("shop-0")!;
+  harness.agents.members.set("shop-0", { ...leader, secondZone: { is, members } });
+  await harness.reconcile();
+  expect(harness.condition("Available").status).toBe(available);
+  const { reason, message: said } = harness.condition("FaultTolerant");
   expect(reason).toBe(message ? "OneZone" : "AsExpected");
   if (message) expect(said).toMatch(message);
 });

@@ -90,34 +90,34 @@ const transfers = ({ agents }: ClusterTestHarness): string[] =>
   agents.requests.filter((one) => one.startsWith("transfer "));
 
 async function createWithOtherPrimary(): Promise<ClusterTestHarness> {
-  const played = new ClusterTestHarness();
-  await played.createReadyCluster({ overrides: [{ ordinals: [1], weight: 90 }] });
-  await played.reconcile();
-  expect(transfers(played)).toEqual([]);
-  expect(played.cluster().status?.pending?.[0]).toMatch(
+  const harness = new ClusterTestHarness();
+  await harness.createReadyCluster({ overrides: [{ ordinals: [1], weight: 90 }] });
+  await harness.reconcile();
+  expect(transfers(harness)).toEqual([]);
+  expect(harness.cluster().status?.pending?.[0]).toMatch(
     /^Switching over to preferred primary shop-1: waiting for all instances to stay healthy/,
   );
-  played.nowMs += 660_000;
-  return played;
+  harness.nowMs += 660_000;
+  return harness;
 }
 
 test("switches over to the instance with the highest weight after the stability period", async () => {
-  const played = await createWithOtherPrimary();
-  await played.reconcile();
-  expect(transfers(played)).toEqual(["transfer shop-0"]);
-  expect(played.events("SwitchedOver")).toEqual(["Switching over to shop-1, which has the highest weight."]);
+  const harness = await createWithOtherPrimary();
+  await harness.reconcile();
+  expect(transfers(harness)).toEqual(["transfer shop-0"]);
+  expect(harness.events("SwitchedOver")).toEqual(["Switching over to shop-1, which has the highest weight."]);
 });
 
 test("does not reverse a switchover that a user requested", async () => {
-  const played = await createWithOtherPrimary();
-  const { term = 0 } = played.agents.members.get("shop-0") ?? {};
-  played.kube.put({
+  const harness = await createWithOtherPrimary();
+  const { term = 0 } = harness.agents.members.get("shop-0") ?? {};
+  harness.kube.put({
     apiVersion: API_VERSION,
     kind: "MySQLOperation",
     metadata: { name: "mine", namespace: "retail" },
     spec: { cluster: "shop", type: "switchover" },
     status: { phase: "Succeeded", before: { term: String(term - 1) } },
   } as KubeObject);
-  await played.reconcile();
-  expect(transfers(played)).toEqual([]);
+  await harness.reconcile();
+  expect(transfers(harness)).toEqual([]);
 });
