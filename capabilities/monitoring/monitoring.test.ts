@@ -61,14 +61,12 @@ const listMonitoringObjects = (): string[] =>
     .sort();
 const annotation = () =>
   harness.kube.find<Deployment>(DEPLOYMENT)?.spec?.template.metadata?.annotations?.["prometheus.io/scrape"];
-const secret = (name: string) =>
-  harness.kube.put({ apiVersion: "v1", kind: "Secret", metadata: { name, namespace: "retail" } });
+const secret = (name: string) => harness.kube.putAt(`Secret retail/${name}`);
 
 test("enabling and disabling monitoring leaves the MySQL pods unchanged", async () => {
   await harness.createReadyCluster();
   const before = JSON.stringify(pods());
-  harness.applySpec({ monitoring: {} });
-  await harness.reconcile();
+  await harness.reconcileSpec({ monitoring: {} });
   expect(harness.kube.find(ACCOUNT)).toBeDefined();
   expect(replicas()).toBe(0); // The exporter's account has no password yet.
   secret("shop-exporter-mysql");
@@ -78,8 +76,7 @@ test("enabling and disabling monitoring leaves the MySQL pods unchanged", async 
     ...["ConfigMap shop-dashboard", "Deployment shop-exporter", "MySQLUser shop-exporter"],
     ...["PodMonitor shop", "PrometheusRule shop"],
   ]);
-  harness.applySpec({ monitoring: { enabled: false } });
-  await harness.reconcile();
+  await harness.reconcileSpec({ monitoring: { enabled: false } });
   expect(listMonitoringObjects()).toEqual([]);
   expect(JSON.stringify(pods())).toBe(before);
 });
@@ -107,8 +104,7 @@ test("a stopped cluster has no exporter pod", async () => {
   secret("shop-exporter-mysql");
   await harness.createReadyCluster({ monitoring: {} });
   expect(replicas()).toBe(1);
-  harness.applySpec({ monitoring: {}, stopped: true });
-  await harness.reconcile();
+  await harness.reconcileSpec({ monitoring: {}, stopped: true });
   expect(replicas()).toBe(0);
 });
 
@@ -126,7 +122,7 @@ test("reports an exporter image pull error in status.pending while the cluster s
       phase: "Pending",
       containerStatuses: [{ name: "exporter", restartCount: 0, state: { waiting } }],
     },
-  } as never);
+  });
   await harness.reconcile();
   expect(harness.cluster().status?.pending).toEqual([
     expect.stringMatching(
@@ -163,8 +159,7 @@ test("uses scrape annotations until the Prometheus Operator is installed", async
 test("the PodMonitor, dashboard and alerts can be disabled without the exporter", async () => {
   const off = { enabled: false };
   await harness.createReadyCluster({ monitoring: {} });
-  harness.applySpec({ monitoring: { podMonitor: off, dashboard: off, alerts: off } });
-  await harness.reconcile();
+  await harness.reconcileSpec({ monitoring: { podMonitor: off, dashboard: off, alerts: off } });
   expect(listMonitoringObjects()).toEqual(["Deployment shop-exporter", "MySQLUser shop-exporter"]);
   expect(annotation()).toBeUndefined();
 });
@@ -186,7 +181,6 @@ test("a replica cluster serves only its agents' metrics until it is promoted", a
   harness.applySpec({ monitoring: {}, replicaOf: { cluster: "shop", namespace: "east" } });
   await harness.reconcile();
   expect(containers()).toHaveLength(1);
-  harness.applySpec({ monitoring: {} });
-  await harness.reconcile();
+  await harness.reconcileSpec({ monitoring: {} });
   expect(containers()).toHaveLength(2);
 });

@@ -54,7 +54,7 @@ describe("one reconciliation disrupts only one instance", () => {
     ["a switchover", switchover, ["transfer shop-0"]],
   ])("when %s coincides with a change to a static option", async (_, spec, expected) => {
     w.applySpec(STATIC);
-    w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    w.simulateHealthyMembers();
     w.createOperation("act", spec);
     expect(await collectDisruptions(w)).toEqual(expected);
   });
@@ -64,13 +64,13 @@ describe("one reconciliation disrupts only one instance", () => {
     w.createOperation("act", rebuild);
     expect(await collectDisruptions(w)).toEqual([]);
     w.applySpec(STATIC);
-    w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    w.simulateHealthyMembers();
     expect(await collectDisruptions(w)).toEqual(["delete Pod retail/shop-2-0"]);
   });
 
   test("when update.strategy is onDelete, so that a rebuild does not wait for restarts", async () => {
     w.applySpec({ ...STATIC, update: { strategy: "onDelete" } });
-    w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    w.simulateHealthyMembers();
     w.createOperation("act", rebuild);
     expect(await collectDisruptions(w)).toEqual(REBUILT);
   });
@@ -89,7 +89,7 @@ test("no pod is restarted during a switchover", async () => {
   w.createOperation("act", switchover);
   expect(await collectDisruptions(w)).toEqual(["transfer shop-0"]);
   w.applySpec(STATIC);
-  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES); // The primary's status does not show the accepted switchover yet.
+  w.simulateHealthyMembers(); // The primary's status does not show the accepted switchover yet.
   expect(await collectDisruptions(w)).toEqual([]);
   expect(w.cluster().status?.rollout?.waitingFor).toBe("MySQLOperation act to complete its switchover");
   w.electPrimary("shop-2", 2);
@@ -98,7 +98,7 @@ test("no pod is restarted during a switchover", async () => {
 
 test("a forced rebuild does not count a terminating pod towards quorum, even if the leader still does", async () => {
   const pod = w.kube.find("Pod retail/shop-2-0")!;
-  w.kube.put({ ...pod, metadata: { ...pod.metadata, deletionTimestamp: "2026-11-21T12:00:00Z" } });
+  w.kube.update(pod, { metadata: { deletionTimestamp: "2026-11-21T12:00:00Z" } });
   w.createOperation("act", forced);
   expect(await collectDisruptions(w)).toEqual([]);
   expect(w.getProgressMessage("act")).toBe(
@@ -108,8 +108,8 @@ test("a forced rebuild does not count a terminating pod towards quorum, even if 
 
 test("an unready instance is rebuilt before the rolling restart that it blocks", async () => {
   w.applySpec(STATIC);
-  w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
-  w.agents.members.set("shop-1", { ...w.agents.members.get("shop-1")!, ready: false, phase: "cannot start" });
+  w.simulateHealthyMembers();
+  w.agents.updateMember("shop-1", { ready: false, phase: "cannot start" });
   w.createOperation("act", rebuild);
   expect(await collectDisruptions(w)).toEqual(REBUILT);
 });
@@ -118,7 +118,7 @@ describe("while an agent is being updated", () => {
   beforeEach(async () => {
     installNewRelease(w);
     w.applySpec({ update: { agent: "now" } });
-    w.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    w.simulateHealthyMembers();
     runOldAgents(w, SAMPLE_VOTER_NAMES);
     expect(await collectDisruptions(w)).toEqual(["renew shop-2 new"]);
   });
@@ -150,6 +150,6 @@ function installNewRelease(harness: OperationTestHarness): void {
 function runOldAgents(harness: OperationTestHarness, names: readonly string[]): void {
   for (const name of SAMPLE_VOTER_NAMES) {
     const sha256 = names.includes(name) ? "old" : "new";
-    harness.agents.members.set(name, { ...harness.agents.members.get(name)!, bundle: { sha256 } });
+    harness.agents.updateMember(name, { bundle: { sha256 } });
   }
 }

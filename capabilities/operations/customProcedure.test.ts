@@ -136,8 +136,7 @@ test("a custom procedure runs its own cleanup after a timeout", async () => {
 test("a custom procedure fails when its cluster is stopped", async () => {
   requestOperation("act");
   await harness.reconcile();
-  harness.applySpec({ stopped: true });
-  await harness.reconcile();
+  await harness.reconcileSpec({ stopped: true });
   expect(harness.status("act")).toMatchObject({
     phase: "Failed",
     result: "shop was stopped during the operation.",

@@ -5,7 +5,6 @@ import { buildInstanceHostname } from "../../api/kinds/names";
 import { EXTERNAL_SERVER_ID, type ExternalServerState } from "../../api/wire/externalServer";
 import type { WriterRoleRequest, SiteReplicationStatus } from "../../api/wire/site";
 import type { KubeObject } from "../../lib/kube/objects";
-import { buildSampleCluster } from "../../test/kit/controller/fakes";
 import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
 
 const replicaOf = {
@@ -30,19 +29,13 @@ let harness: OperationTestHarness;
 
 function putSecret(): void {
   const data = { username: btoa("mover"), password: btoa("never shown") };
-  harness.kube.put({
-    apiVersion: "v1",
-    kind: "Secret",
-    metadata: { name: "old", namespace: "retail" },
-    data,
-  } as KubeObject);
+  harness.kube.putAt("Secret retail/old", { data });
 }
 
 beforeEach(() => void (harness = new OperationTestHarness()));
 
 test("creates no instance until a Job has copied the data, and mounts the Secret in the Job and the link", async () => {
-  harness.kube.put(buildSampleCluster({ replicaOf }));
-  await harness.reconcile();
+  await harness.createCluster({ replicaOf });
   expect(JSON.stringify(harness.cluster().status)).toContain("Waiting for Secret old, which does not exist.");
   putSecret();
   await harness.reconcile();
@@ -87,7 +80,7 @@ describe("promote", () => {
   ];
   const reportSiteStatus = (now: SiteReplicationStatus): void => {
     status = now;
-    harness.agents.members.set("shop-0", { ...harness.agents.members.get("shop-0")!, site: now });
+    harness.agents.updateMember("shop-0", { site: now });
   };
 
   beforeEach(async () => {
@@ -139,7 +132,7 @@ describe("promote", () => {
         kind: "Pod",
         metadata,
         status: { containerStatuses },
-      } as KubeObject);
+      });
       await harness.reconcile();
     };
     for (const result of [{}, { error: "the Job was terminated by SIGTERM" }]) {
@@ -236,8 +229,7 @@ describe("promote", () => {
       reportSiteStatus(BROKEN);
       outside = { ...OPEN, isWritable: false };
       harness.createOperation("act", { type: "promote", promote: { mode: "forced", acceptDataLoss } });
-      await harness.reconcile();
-      await harness.reconcile();
+      await harness.reconcileTimes(2);
       reportSiteStatus({ phase: "writes", epoch: 1 });
       await harness.reconcile();
       expect(harness.status("act")).toMatchObject({

@@ -47,8 +47,7 @@ const listRecoveryRequests = (): string[] =>
 test("quorum recovery without acceptDataLoss reports the possible loss and changes nothing", async () => {
   loseMajority();
   requestFailover();
-  await harness.reconcile();
-  await harness.reconcile();
+  await harness.reconcileTimes(2);
   expect(harness.status("help")).toMatchObject({
     phase: "Failed",
     result: `Quorum can be recovered from shop-1. Possible data loss: ${LOSS} Bring a missing member back, or retry with acceptDataLoss: true.`,
@@ -135,7 +134,7 @@ test("with quorum, failover enables failover.auto for the election and then rest
 test("quorum recovery explains that the survivor may still reach the former pod of an emptied member", async () => {
   keepOnlyMembers("shop-0", "shop-1");
   const emptied = { memberId: "shop-0.new", term: 0, configuration: undefined };
-  harness.agents.members.set("shop-0", { ...harness.agents.members.get("shop-0")!, ...emptied });
+  harness.agents.updateMember("shop-0", emptied);
   requestFailover();
   await harness.reconcile();
   expect(harness.getProgressMessage("help")).toMatch(

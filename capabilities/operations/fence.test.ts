@@ -15,8 +15,7 @@ function serve(
   others: Partial<MemberStatus> = { fences: true },
 ): void {
   harness.simulateHealthyMembers(names);
-  for (const [name, member] of harness.agents.members)
-    harness.agents.members.set(name, { ...member, ...others });
+  harness.agents.updateAllMembers(others);
 }
 
 beforeEach(async () => {
@@ -39,7 +38,7 @@ const readSentFences = (instance: string) =>
 function confirmFence(name: string): void {
   const [fence] = readSentFences(name) ?? [];
   const off = { ready: false, mysqld: "down", role: "unknown", phase: "is fenced", fenced: fence } as const;
-  harness.agents.members.set(name, { ...harness.agents.members.get(name)!, ...off });
+  harness.agents.updateMember(name, off);
 }
 
 test("fence stops mysqld and records the requester, and unfence starts it again", async () => {
@@ -73,8 +72,7 @@ test("no pod is restarted while an instance is being fenced", async () => {
   serve();
   await harness.reconcile();
   expect(fenced()).toEqual(["shop-2"]);
-  await harness.reconcile();
-  await harness.reconcile();
+  await harness.reconcileTimes(2);
   expect(harness.listDeleteCalls("Pod")).toEqual([]);
 });
 
@@ -89,21 +87,17 @@ test.each([
 ])("does not fence $name, even with force", async ({ instance, others, result }) => {
   serve(SAMPLE_VOTER_NAMES, { fences: undefined, ...others });
   requestOperation("off", "fence", [instance], { force: true });
-  await harness.reconcile();
-  await harness.reconcile();
+  await harness.reconcileTimes(2);
   expect(harness.status("off")).toMatchObject({ phase: "Failed", result: expect.stringMatching(result) });
   expect(fenced()).toEqual([]);
 });
 
 test("does not fence an instance that is needed for quorum, unless forced", async () => {
   requestOperation("off", "fence", ["shop-1", "shop-2"]);
-  await harness.reconcile();
-  await harness.reconcile();
+  await harness.reconcileTimes(2);
   confirmFence("shop-1");
-  const leader = harness.agents.members.get("shop-0")!;
-  harness.agents.members.set("shop-0", { ...leader, quorum: { voters: 3, needed: 2, alive: 2 } });
-  await harness.reconcile();
-  await harness.reconcile();
+  harness.agents.updateMember("shop-0", { quorum: { voters: 3, needed: 2, alive: 2 } });
+  await harness.reconcileTimes(2);
   expect(harness.getProgressMessage("off")).toBe(
     "Waiting for enough healthy voters to keep quorum without shop-2.",
   );

@@ -30,14 +30,7 @@ let harness: OperationTestHarness;
 
 const east = (): MySQLCluster => harness.kube.find<MySQLCluster>("MySQLCluster east/shop")!;
 const reportSiteStatus = (status: SiteReplicationStatus): void => {
-  harness.agents.members.set("shop-0", {
-    ...harness.agents.members.get("shop-0")!,
-    site: status,
-    executed: `${EAST_CLUSTER_ID}:1-7`,
-  });
-};
-const reconcileTimes = async (count: number): Promise<void> => {
-  for (let run = 0; run < count; run++) await harness.reconcile();
+  harness.agents.updateMember("shop-0", { site: status, executed: `${EAST_CLUSTER_ID}:1-7` });
 };
 const eastAnswers = (more: object = {}): void =>
   void harness.agents.remoteMembers.set(
@@ -70,7 +63,7 @@ describe("a forced promotion", () => {
 
   test("without acceptDataLoss only reports the possible loss and what happens if the source comes back", async () => {
     harness.createOperation("act", { type: "promote", promote: { mode: "forced" } });
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     expectNothingDone(
       /after 2026-11-21T11:59:00.000Z \(\d+ s ago\). Known to be missing: 2 transactions \(e.+:8-9\). If the source comes back, .+ acceptDataLoss: true/,
     );
@@ -79,32 +72,32 @@ describe("a forced promotion", () => {
   test("is rejected while the source is reachable and accepts writes", async () => {
     eastAnswers();
     harness.createOperation("act", FORCED);
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     expectNothingDone(/^east\/shop is reachable, and its primary shop-1 accepts writes/);
   });
 
   test("is rejected while transactions arrive from a source that the controller cannot reach", async () => {
     reportSiteStatus({ ...SILENT, silentMs: 3_000 });
     harness.createOperation("act", FORCED);
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     expect(harness.getProgressMessage("act")).toBe(
       "Waiting for 12 s without any transaction from east/shop, to confirm that it is down.",
     );
     harness.nowMs += 60_000;
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     expectNothingDone(/still arriving/);
   });
 
   test("does not depose a cluster that does not allow this namespace or has a different cluster ID", async () => {
     const before = east();
-    harness.kube.put({ ...before, spec: { ...before.spec, trustedNamespaces: [] } } as MySQLCluster);
+    harness.kube.update(before, { spec: { trustedNamespaces: [] } });
     harness.createOperation("act", FORCED);
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     expectNothingDone(/does not allow namespace retail/);
     harness.kube.put(before);
     reportSiteStatus({ ...SILENT, writer: "cccccccc-0000-4000-8000-000000000001" });
     harness.createOperation("again", FORCED);
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     expect(harness.status("again").result).toMatch(/cluster ID c.+, but east\/shop has a different ID/);
     expect(readForcedDemotion(east())).toBeUndefined();
   });
@@ -134,7 +127,7 @@ describe("a forced promotion", () => {
     await arrange();
     if (isDeleted) await harness.kube.delete(buildRemoteClusterRef("east"));
     harness.createOperation("act", FORCED);
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     expect(harness.agents.requests).not.toContain("take shop-0");
     expect(harness.status("act")).toMatchObject({
       phase: "Failed",
@@ -147,7 +140,7 @@ describe("a forced promotion", () => {
     await annotate("stranger", ANNOTATION.forcedPromotion, `${EAST_CLUSTER_ID} 3`);
     await harness.kube.delete(buildRemoteClusterRef("east"));
     harness.createOperation("act", FORCED);
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     expect(harness.agents.requests).toContain("take shop-0");
     expect(harness.cluster().metadata.annotations?.[ANNOTATION.forcedPromotion]).toBe(`${EAST_CLUSTER_ID} 3`);
   });
@@ -177,7 +170,7 @@ describe("a forced promotion", () => {
     await harness.reconcile();
     expect(seen).toEqual([seen[0], seen[0]]);
     reportSiteStatus({ phase: "writes", epoch: 3, taken: { epoch: 3, former: EAST_CLUSTER_ID } });
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     expect(harness.status("act")).toMatchObject({
       phase: "Succeeded",
       result: expect.stringMatching(
@@ -234,7 +227,7 @@ describe("a cluster that was deposed", () => {
     });
     expect(harness.condition("Replicating")).toMatchObject({ status: "False", reason: "Broken" });
     reportSiteStatus({ phase: "follows", ...deposition, taken, givenUp: "2 transactions." });
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     expect(readForcedDemotion(harness.cluster())).toBeUndefined();
     expect(harness.cluster().status?.replicaOf).toMatchObject({
       source: "east/shop",

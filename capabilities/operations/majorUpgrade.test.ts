@@ -50,8 +50,7 @@ class UpgradeHarness extends OperationTestHarness {
       const isNew = this.kube.find<Pod>(`Pod retail/${name}-0`)!.spec!.containers[0].image!.endsWith(":8.4");
       const starts = isNew ? this.newSeriesStarts : !this.convertedInstances.has(name);
       if (isNew && starts) this.convertedInstances.add(name);
-      this.agents.members.set(name, {
-        ...this.agents.members.get(name)!,
+      this.agents.updateMember(name, {
         bundle: { sha256: this.agents.requests.includes(`renew ${name} new`) ? "new" : "old" },
         ...(starts
           ? { mysqlVersion: isNew ? "8.4.2" : "8.0.33" }

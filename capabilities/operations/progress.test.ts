@@ -11,12 +11,8 @@ let harness: OperationTestHarness;
 beforeEach(async () => {
   harness = new OperationTestHarness();
   await harness.createReadyCluster();
-  updateMember("shop-0", { executed: `${UUID}:1-1000` });
+  harness.agents.updateMember("shop-0", { executed: `${UUID}:1-1000` });
 });
-
-function updateMember(name: string, change: Partial<MemberStatus>): void {
-  harness.agents.members.set(name, { ...harness.agents.members.get(name)!, ...change });
-}
 
 function putClaim(uid: string): void {
   const metadata = { name: "data-shop-2-0", namespace: "retail", uid };
@@ -29,7 +25,7 @@ async function startRebuild(more: Pick<MySQLOperationSpec, "timeout"> = {}): Pro
   await harness.reconcile();
   putClaim("new");
   harness.syncStatefulSets();
-  updateMember("shop-2", { memberId: "shop-2.2", ready: false, phase: "copying" });
+  harness.agents.updateMember("shop-2", { memberId: "shop-2.2", ready: false, phase: "copying" });
   await harness.reconcile();
 }
 
@@ -37,7 +33,7 @@ async function startRebuild(more: Pick<MySQLOperationSpec, "timeout"> = {}): Pro
 async function report(states: readonly Partial<MemberStatus>[], intervalMs = HALF_HOUR_MS): Promise<void> {
   for (const state of states) {
     harness.nowMs += intervalMs;
-    updateMember("shop-2", state);
+    harness.agents.updateMember("shop-2", state);
     harness.restartController();
     await harness.sweep();
     await harness.reconcile();

@@ -22,8 +22,7 @@ let harness: OperationTestHarness;
 
 const east = (): MySQLCluster => harness.kube.find<MySQLCluster>("MySQLCluster east/shop")!;
 const reportSiteStatus = (status: SiteReplicationStatus): void => {
-  const leader = harness.agents.members.get("shop-0")!;
-  harness.agents.members.set("shop-0", { ...leader, site: status });
+  harness.agents.updateMember("shop-0", { site: status });
 };
 
 beforeEach(async () => {
@@ -90,7 +89,7 @@ test("a promotion moves replicaOf, reports the source's progress and succeeds wh
   expect(east().spec.replicaOf).toEqual({ cluster: "shop", namespace: "retail" });
   expect(harness.cluster().spec.replicaOf ?? null).toBeNull();
   const message = "retail/shop lacks 40 transactions.";
-  harness.kube.put({ ...east(), status: { replicaOf: { state: "Writing", message } } } as MySQLCluster);
+  harness.kube.putStatus(east(), { replicaOf: { state: "Writing", message } });
   await harness.reconcile();
   expect(harness.getProgressMessage("act")).toBe(
     "Waiting for east/shop to switch over. retail/shop lacks 40 transactions.",

@@ -1,7 +1,6 @@
 /** Tests promote with checkOnly through full reconciliations of retail/shop, a replica cluster of east/shop. */
 import { beforeEach, expect, test } from "vitest";
 import type { AccountInventory } from "../../api/wire/accountsInspection";
-import type { KubeObject } from "../../lib/kube/objects";
 import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
 import { addRemoteCluster } from "../../test/kit/controller/remoteSites";
 
@@ -18,7 +17,7 @@ function reportInventory(inventory: Partial<AccountInventory>): void {
 
 async function reportReplication(problem?: string): Promise<void> {
   const site = { phase: "follows", epoch: 0, writer: "a", isCurrent: problem === undefined, problem };
-  harness.agents.members.set("shop-0", { ...harness.agents.members.get("shop-0")!, site });
+  harness.agents.updateMember("shop-0", { site });
   await harness.reconcile();
 }
 
@@ -30,13 +29,12 @@ function addUser(name: string, message?: string, metadata: object = {}): void {
     metadata: { name, namespace: "retail", generation: 1, ...metadata },
     spec: { cluster: "shop", clusterNamespace: "retail" },
     status: { observedGeneration: 1, replicatedFrom: "east/shop", conditions },
-  } as KubeObject);
+  });
 }
 
 async function check(options: object = {}): Promise<string> {
   harness.createOperation("act", { type: "promote", promote: { checkOnly: true, ...options } });
-  await harness.reconcile();
-  await harness.reconcile();
+  await harness.reconcileTimes(2);
   expect(harness.cluster().spec.replicaOf).toMatchObject({ namespace: "east" });
   expect(harness.agents.requests).not.toContain("take shop-0");
   return `${harness.status("act").phase}: ${harness.status("act").result}`;

@@ -96,8 +96,7 @@ test("an operation waits while its cluster is paused and starts afterwards", asy
   expect(await harness.reconcile()).toEqual({ requeueAfterMs: 10_000 });
   expect(harness.getProgressMessage("act")).toBe("Waiting for cluster shop to be unpaused.");
   expect(harness.agents.requests).toEqual([]);
-  harness.applySpec({});
-  await harness.reconcile();
+  await harness.reconcileSpec({});
   expect(phase("act")).toBe("Running");
 });
 
@@ -109,8 +108,7 @@ describe("a running operation on a paused cluster", () => {
   test("a cancelled restart ends immediately", async () => {
     harness.createOperation("act", { type: "restart" });
     await harness.reconcile();
-    harness.applySpec({ paused: true });
-    await harness.reconcile();
+    await harness.reconcileSpec({ paused: true });
     expect(harness.getProgressMessage("act")).toBe(PAUSED);
     harness.cancel("act");
     await harness.reconcile();
@@ -134,8 +132,7 @@ describe("a running operation on a paused cluster", () => {
     const before = harness.listDeleteCalls("Pod");
     harness.applySpec({});
     harness.syncStatefulSets();
-    await harness.reconcile();
-    await harness.reconcile();
+    await harness.reconcileTimes(2);
     expect(harness.listDeleteCalls("Pod")).toEqual(before);
   });
 
@@ -170,10 +167,7 @@ describe("a running operation on a paused cluster", () => {
     harness.applySpec({ paused: true });
     for (const [name, [spec, recorded, before]] of Object.entries(partlyCompleted)) {
       harness.createOperation(name, { ...spec, timeout: "1m", cancel: true });
-      harness.kube.put({
-        ...harness.getOperation(name)!,
-        status: { phase: "Running", steps: recorded, before },
-      } as never);
+      harness.kube.putStatus(harness.getOperation(name)!, { phase: "Running", steps: recorded, before });
     }
     harness.nowMs += 60_000;
     await harness.reconcile();
@@ -200,10 +194,7 @@ describe("a running operation on a paused cluster", () => {
         rebuild: { instances: ["shop-2", "shop-1"] },
         cancel: true,
       } as never);
-      harness.kube.put({
-        ...harness.getOperation(type)!,
-        status: { phase: "Running", steps: recorded, before },
-      } as never);
+      harness.kube.putStatus(harness.getOperation(type)!, { phase: "Running", steps: recorded, before });
     }
     await harness.reconcile();
     for (const type of Object.keys(betweenSteps)) expect(phase(type), type).toBe("Cancelled");
@@ -217,7 +208,7 @@ test("an operation waits for a missing cluster and fails when its cluster is bei
   harness.createOperation("act", { type: "switchover" });
   await harness.reconcile();
   expect(harness.getProgressMessage("act")).toBe("Waiting for cluster shop, which does not exist.");
-  harness.kube.put({ ...shop, metadata: { ...shop.metadata, deletionTimestamp: "2026-11-21T12:00:00Z" } });
+  harness.kube.update(shop, { metadata: { deletionTimestamp: "2026-11-21T12:00:00Z" } });
   await harness.reconcile();
   expect(harness.status("act")).toMatchObject({ phase: "Failed", result: "Cluster shop is being deleted." });
 });

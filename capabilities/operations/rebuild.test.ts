@@ -25,9 +25,7 @@ function recreateInstance(name: string): void {
   putClaim(name, "new");
   harness.nowMs += 1_000;
   harness.syncStatefulSets();
-  const found = harness.agents.members.get(name)!;
-  harness.agents.members.set(name, {
-    ...found,
+  harness.agents.updateMember(name, {
     memberId: `${name}.2`,
     ready: false,
     mysqld: "cloning",
@@ -122,7 +120,7 @@ test("rebuild fails if the instance has become the primary", async () => {
 });
 
 test("rebuilding an instance with errant transactions requires acceptLoss", async () => {
-  harness.agents.members.set("shop-2", { ...harness.agents.members.get("shop-2")!, errant: "u:7" });
+  harness.agents.updateMember("shop-2", { errant: "u:7" });
   harness.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
   await harness.reconcile();
   expect(harness.status("act").result).toBe(
@@ -135,7 +133,7 @@ test("rebuilding an instance with errant transactions requires acceptLoss", asyn
 
 test("rebuild waits while the instance is needed for quorum, even with force", async () => {
   const quorum = { voters: 3, needed: 2, alive: 2 };
-  harness.agents.members.set("shop-0", { ...harness.agents.members.get("shop-0")!, quorum });
+  harness.agents.updateMember("shop-0", { quorum });
   harness.agents.members.delete("shop-1");
   harness.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] }, force: true });
   await harness.reconcile();
@@ -146,11 +144,7 @@ test("rebuild waits while the instance is needed for quorum, even with force", a
 });
 
 test("rebuild waits for the other instances to become ready", async () => {
-  harness.agents.members.set("shop-1", {
-    ...harness.agents.members.get("shop-1")!,
-    ready: false,
-    phase: "is slow",
-  });
+  harness.agents.updateMember("shop-1", { ready: false, phase: "is slow" });
   harness.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
   await harness.reconcile();
   expect(harness.getProgressMessage("act")).toBe("Waiting for shop-1 to become ready (is slow).");
@@ -176,12 +170,12 @@ test("rebuild waits while an unmanaged Service has a name that the pod needs, ev
 test("a pool whose restart is blocked by a Service conflict does not delay the rebuild of a voter", async () => {
   const readReplicas = [{ name: "eu" }];
   harness.applySpec({ readReplicas });
-  harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+  harness.simulateHealthyMembers();
   await harness.reconcile();
   harness.syncStatefulSets();
   foreignService("shop-eu");
   harness.applySpec({ readReplicas: [{ name: "eu", resources: { requests: { memory: "2Gi" } } }] });
-  harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+  harness.simulateHealthyMembers();
   harness.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] } });
   await harness.reconcile();
   expect(harness.cluster().status?.rollout?.waitingFor).toContain("Service retail/shop-eu");

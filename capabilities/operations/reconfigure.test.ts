@@ -37,10 +37,9 @@ test("reconfigure applies a dynamic option online and keeps its spelling in the 
   await harness.reconcile();
   expect(config()).toEqual({ "max-connections": 300, sql_mode: "ANSI" });
   expect(harness.status("tune").before).toEqual({ "max-connections": "100" });
-  harness.applySpec(harness.cluster().spec);
-  await harness.reconcile();
+  await harness.reconcileSpec(harness.cluster().spec);
   expect(harness.getProgressMessage("tune")).toBe("Waiting for shop-0 to apply the options.");
-  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  harness.simulateHealthyMembers();
   await harness.reconcile();
   expect(harness.status("tune")).toMatchObject({
     phase: "Succeeded",
@@ -89,9 +88,9 @@ test("reconfigure restarts no other instance when the first replica cannot start
   const [first = ""] = harness.listDeleteCalls("Pod");
   const name = /shop-\d/.exec(first)?.[0] ?? "";
   harness.syncStatefulSets();
-  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  harness.simulateHealthyMembers();
   const refused = { innodb_page_cleaners: "mysqld ended: no such thing" };
-  harness.agents.members.set(name, { ...harness.agents.members.get(name)!, options: { refused } });
+  harness.agents.updateMember(name, { options: { refused } });
   await harness.reconcile();
   expect(harness.status("tune")).toMatchObject({
     phase: "Failed",
@@ -104,8 +103,7 @@ test("reconfigure restarts no other instance when the first replica cannot start
 test("reconfigure keeps a value that a GitOps tool wrote later, and names the tool", async () => {
   requestReconfigure({ max_connections: 300, wait_timeout: 5 });
   await harness.reconcile();
-  harness.applySpec(harness.cluster().spec);
-  await harness.reconcile();
+  await harness.reconcileSpec(harness.cluster().spec);
   const stored = harness.cluster();
   const managedFields = [
     { manager: "argocd-controller", fieldsV1: { "f:spec": { "f:config": { "f:max-connections": {} } } } },
@@ -134,8 +132,7 @@ test.each([
 ])("a reconfigure that ends as $name restores the previous values", async ({ more, end, result }) => {
   requestReconfigure({ max_connections: 300 }, more);
   await harness.reconcile();
-  harness.applySpec(harness.cluster().spec);
-  await harness.reconcile();
+  await harness.reconcileSpec(harness.cluster().spec);
   end();
   await harness.reconcile();
   expect(harness.status("tune").result).toMatch(result);

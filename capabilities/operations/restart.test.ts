@@ -122,7 +122,7 @@ test("a restart that times out reports what it was waiting for and restarts noth
 
 test("a restart operation also runs when update.strategy is onDelete", async () => {
   harness.applySpec({ update: { strategy: "onDelete" } });
-  harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+  harness.simulateHealthyMembers();
   harness.createOperation("act", { type: "restart", restart: { instances: ["shop-2"] } });
   await advance();
   expect(listDeletedPods()).toEqual(["shop-2-0"]);

@@ -1,7 +1,6 @@
 /** Tests that the result of an operation claims only what was observed. */
 import { beforeEach, expect, test } from "vitest";
 import type { DataVerificationReport } from "../../api/wire/verification";
-import { SAMPLE_VOTER_NAMES } from "../../test/kit/controller/clusterHarness";
 import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
 import { restartProcedure } from "./restart";
 
@@ -49,7 +48,7 @@ test("reconfigure names an instance that has not confirmed the change", async ()
   harness.createOperation("act", { type: "reconfigure", reconfigure: { config: { max_connections: 300 } } });
   await harness.reconcile();
   harness.applySpec(harness.cluster().spec);
-  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  harness.simulateHealthyMembers();
   harness.agents.members.delete("shop-2");
   await harness.reconcile();
   expect(harness.status("act").result).toMatch(/Not confirmed on shop-2, which did not respond\.$/);

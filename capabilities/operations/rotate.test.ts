@@ -38,13 +38,12 @@ const readRequestTime = (name: string): string | undefined =>
 /** Simulates the accounts reconciler changing the password. */
 function renew(name: string): void {
   const found = find(name);
-  harness.kube.put({ ...found, status: { passwordChangedAt: readRequestTime(name) } } as MySQLUser);
+  harness.kube.putStatus(found, { passwordChangedAt: readRequestTime(name) });
 }
 
 test("requests each generated password once and succeeds when all have changed", async () => {
   harness.createOperation("act", { type: "rotate", rotate: { what: "passwords" } });
-  await harness.reconcile();
-  await harness.reconcile();
+  await harness.reconcileTimes(2);
   const requestedAt = readRequestTime("api");
   expect(requestedAt).toBeDefined();
   expect([readRequestTime("web"), readRequestTime("own"), readRequestTime("elsewhere")]).toEqual([

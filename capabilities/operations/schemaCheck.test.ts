@@ -12,24 +12,17 @@ let harness: OperationTestHarness;
 beforeEach(async () => {
   harness = new OperationTestHarness();
   await harness.createReadyCluster({ version: "8.0" });
-  report({ mysqlVersion: "8.0.33" });
+  harness.agents.updateAllMembers({ mysqlVersion: "8.0.33" });
   await harness.reconcile();
 });
 
-function report(status: Partial<MemberStatus>): void {
-  for (const [name, member] of harness.agents.members)
-    harness.agents.members.set(name, { ...member, ...status });
-}
-
 async function startOperation(name = "up", checkOnly = true): Promise<void> {
   harness.createOperation(name, { type: "upgrade", timeout: "1h", upgrade: { version: "8.4", checkOnly } });
-  await harness.reconcile();
-  await harness.reconcile();
+  await harness.reconcileTimes(2);
 }
 
 async function edit(spec: MySQLClusterSpec): Promise<void> {
-  harness.applySpec({ ...harness.cluster().spec, ...spec });
-  await harness.reconcile();
+  await harness.reconcileSpec({ ...harness.cluster().spec, ...spec });
 }
 
 async function finishCheck(...findings: Parameters<typeof harness.finishSchemaChecks>): Promise<void> {
@@ -70,7 +63,7 @@ test("a match of the text search is only a warning when the new version accepts 
 });
 
 test("a replica cluster runs no Job, says so, and is blocked by the text search", async () => {
-  report({ site: { phase: "follows" } as MemberStatus["site"] });
+  harness.agents.updateAllMembers({ site: { phase: "follows" } as MemberStatus["site"] });
   harness.agents.upgradeFindings = [SUSPECT];
   await startOperation();
   expect(harness.jobs()).toEqual([]);

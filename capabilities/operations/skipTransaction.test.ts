@@ -3,7 +3,6 @@ import { buildInstanceHostname } from "../../api/kinds/names";
 import { EXTERNAL_SERVER_ID } from "../../api/wire/externalServer";
 import type { TransactionSkipReport, WriterRoleRequest } from "../../api/wire/site";
 import { AgentTooOldError } from "../../lib/agentClient/client";
-import type { KubeObject } from "../../lib/kube/objects";
 import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
 
 const gtid = "aaaaaaaa-0000-4000-8000-000000000001:7";
@@ -32,15 +31,10 @@ beforeEach(async () => {
   harness = new OperationTestHarness();
   await harness.createReadyCluster();
   const data = { username: btoa("mover"), password: btoa("secret") };
-  harness.kube.put({
-    apiVersion: "v1",
-    kind: "Secret",
-    metadata: { name: "old", namespace: "retail" },
-    data,
-  } as KubeObject);
+  harness.kube.putAt("Secret retail/old", { data });
   const replicaOf = { endpoints: [{ host: "db" }], secretName: "old", exclude: { tables: ["a.cache"] } };
   harness.applySpec({ ...harness.cluster().spec, replicaOf });
-  harness.agents.members.set("shop-0", { ...harness.agents.members.get("shop-0")!, site: status });
+  harness.agents.updateMember("shop-0", { site: status });
   await harness.reconcile();
   harness.createOperation("act", { type: "skip", skip: { gtid, replaceWith: ["DROP TABLE a.t"] } });
   await reconcileWith({ state: "running" });

@@ -19,12 +19,9 @@ function removeAllPods(): void {
 
 async function stop(): Promise<void> {
   harness.createOperation("stop", { type: "stop" });
-  await harness.reconcile();
-  await harness.reconcile();
+  await harness.reconcileTimes(2);
   removeAllPods();
-  await harness.reconcile();
-  await harness.reconcile();
-  await harness.reconcile();
+  await harness.reconcileTimes(3);
 }
 
 test("stop sets spec.stopped and succeeds when all pods are deleted", async () => {
@@ -62,11 +59,11 @@ test("start succeeds when all instances are ready", async () => {
   expect(stopped()).toBe(false);
   await harness.reconcile();
   harness.syncStatefulSets();
-  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  harness.simulateHealthyMembers();
   harness.agents.members.delete("shop-2");
   await harness.reconcile();
   expect(harness.getProgressMessage("start")).toMatch(/^Waiting for shop-2 to become ready/);
-  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  harness.simulateHealthyMembers();
   await harness.reconcile();
   expect(harness.status("start")).toMatchObject({
     phase: "Succeeded",
@@ -94,10 +91,9 @@ test("a start that times out is reverted unless the cluster accepts writes", asy
   await harness.reconcile();
   expect(stopped()).toBe(true);
   harness.createOperation("again", { type: "start", timeout: "5m" });
-  await harness.reconcile();
-  await harness.reconcile();
+  await harness.reconcileTimes(2);
   harness.syncStatefulSets();
-  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  harness.simulateHealthyMembers();
   harness.agents.members.delete("shop-2");
   harness.nowMs += 300_000;
   await harness.reconcile();
@@ -119,10 +115,8 @@ test("cancelling a stop reverts spec.stopped", async () => {
 
 test("stop fails and leaves spec.stopped alone when another client resets it", async () => {
   harness.createOperation("stop", { type: "stop" });
-  await harness.reconcile();
-  await harness.reconcile();
-  harness.applySpec({ stopped: false });
-  await harness.reconcile();
+  await harness.reconcileTimes(2);
+  await harness.reconcileSpec({ stopped: false });
   expect(stopped()).toBe(false);
   expect(harness.status("stop").result).toBe(
     "Another client set spec.stopped to false during the operation.",
@@ -141,8 +135,7 @@ test("a stop resumes when the controller restarts after setting spec.stopped", a
 test("a running restart operation fails when spec.stopped is set", async () => {
   harness.createOperation("act", { type: "restart" });
   await harness.reconcile();
-  harness.applySpec({ stopped: true });
-  await harness.reconcile();
+  await harness.reconcileSpec({ stopped: true });
   expect(harness.status("act")).toMatchObject({
     phase: "Failed",
     result: "shop was stopped during the operation.",

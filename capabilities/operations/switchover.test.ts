@@ -93,7 +93,7 @@ test("does not repeat the switchover when the controller restarts before recordi
     { name: "hand over", phase: "Running", startTime: "2026-11-21T12:00:04Z" },
     { name: "open", phase: "Pending" },
   ];
-  harness.kube.put({ ...act, status: { ...act.status, steps } } as never);
+  harness.kube.putStatus(act, { ...act.status, steps });
   harness.restartController();
   await harness.sweep();
   harness.electPrimary("shop-1", 2);
@@ -176,8 +176,7 @@ test("a switchover waits for a long transaction, and records it if it is interru
   const reason = "the transaction of connection 5 has 60 s left to finish";
   harness.agents.switchoverResponse = { accepted: false, waits: true, reason };
   harness.createOperation("act", { type: "switchover" });
-  await harness.reconcile();
-  await harness.reconcile();
+  await harness.reconcileTimes(2);
   expect(harness.steps("act")).toEqual(["hand over Pending", "open Pending"]);
   expect(harness.getProgressMessage("act")).toBe(`Waiting for a safe point to switch over: ${reason}.`);
   harness.agents.switchoverResponse = { accepted: true, term: 1, loses: "the transaction of connection 5" };

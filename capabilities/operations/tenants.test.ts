@@ -35,7 +35,7 @@ const steps = (...names: string[]) => names.map((name) => ({ name, phase: "Pendi
 const RUNNING = { phase: "Running", steps: steps("set spec.stopped: true", "pods go") } as const;
 const allowNamespaces = (...allowedNamespaces: string[]) => {
   harness.applySpec({ allowedNamespaces });
-  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  harness.simulateHealthyMembers();
 };
 const NOT_ALLOWED =
   "spec.clusterNamespace: retail/shop does not allow namespace sales. Add sales to spec.allowedNamespaces of retail/shop.";
@@ -44,8 +44,7 @@ describe("an operation in another namespace", () => {
   test("is not executed just because its status says Running", async () => {
     harness.createOperation("act", { type: "stop", timeout: "30d" }, "sales");
     harness.forgeStatus("act", RUNNING, "sales");
-    await harness.reconcile();
-    await harness.reconcile();
+    await harness.reconcileTimes(2);
     expect(harness.cluster().spec.stopped ?? false).toBe(false);
     expect(harness.cluster().status?.phase).toBe("Ready");
   });
@@ -58,7 +57,7 @@ describe("an operation in another namespace", () => {
     allowNamespaces();
     const before = harness.listDeleteCalls("Pod");
     harness.syncStatefulSets();
-    for (let i = 0; i < 3; i++) await harness.reconcile();
+    await harness.reconcileTimes(3);
     expect(harness.listDeleteCalls("Pod")).toEqual(before);
     await harness.sweep();
     expect(harness.status("act", "sales")).toMatchObject({ phase: "Failed", result: NOT_ALLOWED });
@@ -151,7 +150,7 @@ describe("a forged rebuild status", () => {
 
   test("does not delete the volume of an instance that is needed for quorum", async () => {
     const quorum = { voters: 3, needed: 2, alive: 2 };
-    harness.agents.members.set("shop-0", { ...harness.agents.members.get("shop-0")!, quorum });
+    harness.agents.updateMember("shop-0", { quorum });
     harness.agents.members.delete("shop-1");
     harness.createOperation("act", { ...rebuild("shop-2"), force: true });
     harness.forgeStatus("act", record("shop-2"));
@@ -176,7 +175,7 @@ describe("a forged rebuild status", () => {
       harness.kube.find("Pod retail/shop-0-0")!,
     ];
     const deletionTimestamp = "2026-11-21T12:00:00Z";
-    harness.kube.put({ ...claim, metadata: { ...claim.metadata, deletionTimestamp } });
+    harness.kube.update(claim, { metadata: { deletionTimestamp } });
     harness.createOperation("act", rebuild("shop-0"));
     harness.forgeStatus("act", {
       ...record("shop-0"),

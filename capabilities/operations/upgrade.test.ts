@@ -31,16 +31,14 @@ async function advance(
     const leader = harness.agents.requests.includes("transfer shop-0") ? "shop-1" : "shop-0";
     harness.simulateHealthyMembers([leader, ...SAMPLE_VOTER_NAMES.filter((name) => name !== leader)]);
     for (const name of SAMPLE_VOTER_NAMES) {
-      const member = harness.agents.members.get(name)!;
-      harness.agents.members.set(name, { ...member, mysqlVersion: "9.7.5", ...overrideStatus(name) });
+      harness.agents.updateMember(name, { mysqlVersion: "9.7.5", ...overrideStatus(name) });
     }
   }
 }
 
 test("upgrade sets the version and image, restarts the former primary last, and succeeds when all instances run it", async () => {
   requestUpgrade();
-  await harness.reconcile();
-  await harness.reconcile();
+  await harness.reconcileTimes(2);
   expect(spec()).toEqual({ version: "9.7.5", image: "corp/mysql:9.7.5" });
   expect(harness.status("up").before).toEqual({ version: "9.7", image: "corp/mysql:9.7.4" });
   harness.applySpec(harness.cluster().spec);
@@ -54,8 +52,7 @@ test("upgrade sets the version and image, restarts the former primary last, and 
 
 test("upgrade rolls back when the first instance fails to start, and restarts only that instance again", async () => {
   requestUpgrade();
-  await harness.reconcile();
-  await harness.reconcile();
+  await harness.reconcileTimes(2);
   harness.applySpec(harness.cluster().spec);
   const cause = "mysqld ended while starting: unknown variable";
   const overrideStatus = (name: string): Partial<MemberStatus> =>
@@ -82,8 +79,7 @@ test("upgrade rolls back when the first instance fails to start, and restarts on
 
 test("upgrade rolls back when it is cancelled before the primary is upgraded", async () => {
   requestUpgrade();
-  await harness.reconcile();
-  await harness.reconcile();
+  await harness.reconcileTimes(2);
   harness.applySpec(harness.cluster().spec);
   await advance(3);
   harness.cancel("up");
@@ -117,15 +113,10 @@ test.each([
   "checkOnly leaves the spec unchanged and reports $name",
   async ({ upgradeFindings, phase, expectedMessage }) => {
     harness.agents.upgradeFindings = upgradeFindings;
-    harness.kube.put({
-      ...harness.cluster(),
-      status: { ...harness.cluster().status, version: "8.4.2" },
-    } as never);
-    for (const [name, member] of harness.agents.members)
-      harness.agents.members.set(name, { ...member, mysqlVersion: "8.4.2" });
+    harness.kube.update(harness.cluster(), { status: { version: "8.4.2" } });
+    harness.agents.updateAllMembers({ mysqlVersion: "8.4.2" });
     harness.createOperation("up", { type: "upgrade", upgrade: { version: "9.7", checkOnly: true } });
-    await harness.reconcile();
-    await harness.reconcile();
+    await harness.reconcileTimes(2);
     harness.finishSchemaChecks();
     await harness.reconcile();
     expect(harness.status("up")).toMatchObject({ phase, result: expect.stringMatching(expectedMessage) });

@@ -86,8 +86,7 @@ test("a rebuild from a backup starts the pod only after a Job has restored the n
     /^Waiting for the volume of shop-2: Restoring s3:.*nightly/,
   );
   harness.finishJob(jobName(), SUCCESSFUL_BACKUP_RESULT);
-  await harness.reconcile();
-  await harness.reconcile();
+  await harness.reconcileTimes(2);
   expect(set().spec?.replicas).toBe(1);
   expect(harness.jobs()).toEqual([]);
   joinNewMember();
@@ -118,7 +117,7 @@ test("falls back to cloning when the restore Job has not started after 15 minute
   await startRebuild();
   const [job] = harness.jobs();
   const creationTimestamp = new Date(harness.nowMs).toISOString();
-  harness.kube.put({ ...job, metadata: { ...job.metadata, creationTimestamp } });
+  harness.kube.update(job, { metadata: { creationTimestamp } });
   harness.startJobs({ phase: "Pending" });
   harness.nowMs += 890_000;
   await harness.reconcile();
@@ -137,8 +136,7 @@ test("finishes the restore and starts the pod even if the operation is deleted",
   await harness.sweep();
   harness.startJobs();
   harness.finishJob(jobName(), SUCCESSFUL_BACKUP_RESULT);
-  await harness.reconcile();
-  await harness.reconcile();
+  await harness.reconcileTimes(2);
   expect(set().spec?.replicas).toBe(1);
 });
 

@@ -69,7 +69,7 @@ test("a failover does not discard members that only have an old certificate", as
   await deleteAuthority(["shop-0", "shop-2"]);
   harness.agents.recoveryPlan = { mayBeLost: "Commits." };
   harness.createOperation("help", { type: "failover", failover: { to: "shop-1", acceptDataLoss: true } });
-  for (let run = 0; run < 3; run += 1) await harness.reconcile();
+  await harness.reconcileTimes(3);
   expect(harness.agents.requests.filter((one) => one.startsWith("recover"))).toEqual([]);
   expect(harness.getProgressMessage("help")).toContain("certificate");
 });

@@ -52,12 +52,7 @@ async function storeExternalCertificate(
   const data = Object.fromEntries(
     Object.entries(values).map(([k, v]) => [k, Buffer.from(v).toString("base64")]),
   );
-  harness.kube.put({
-    apiVersion: "v1",
-    kind: "Secret",
-    metadata: { name: "corp", namespace: "retail" },
-    data,
-  } as never);
+  harness.kube.putAt("Secret retail/corp", { data });
   return leaf.certificate.trim();
 }
 
@@ -197,7 +192,7 @@ test("requests a certificate from cert-manager, reports its errors and serves th
     "waiting for cert-manager to create Secret shop-issued",
   );
   const conditions = [{ type: "Issuing", status: "False", message: "no such\naccount" }];
-  harness.kube.put({ ...asked(), status: { conditions } });
+  harness.kube.putStatus(asked(), { conditions });
   await runs(1);
   expect(harness.condition("TLSValid")).toMatchObject({
     reason: "IssuerFailed",
@@ -205,7 +200,7 @@ test("requests a certificate from cert-manager, reports its errors and serves th
       "cert-manager's ClusterIssuer company failed to issue a certificate: no such account. After",
     ) as string,
   });
-  harness.kube.put({ ...asked(), status: {} });
+  harness.kube.putStatus(asked(), {});
   const leaf = await storeExternalCertificate(company, ["db.example.com"], 90, ["10.1.2.3"]);
   const { data } = secret("corp");
   const metadata = { name: "shop-issued", namespace: "retail" };
@@ -244,7 +239,7 @@ test("reports cert-manager's message for a missing issuer, and fails after five 
   const lastTransitionTime = new Date(harness.nowMs).toISOString();
   const issuing = { type: "Issuing", status: "True", message: "no Secret", lastTransitionTime };
   const asked = harness.kube.find<CertManagerResource>("Certificate retail/shop-issued")!;
-  harness.kube.put({ ...asked, status: { revision: 2, conditions: [issuing] } });
+  harness.kube.putStatus(asked, { revision: 2, conditions: [issuing] });
   const pending = { type: "Ready", status: "False", message: words };
   harness.kube.put(object("CertificateRequest", "shop-issued-3", { conditions: [pending] }));
   await runs();

@@ -32,8 +32,7 @@ function loadCertificates(): void {
   const [mysqld, agent] = LEAVES.map((name) =>
     digestActiveCertificate(value(name, "tls.crt"), value(name, "ca.crt")),
   );
-  for (const [name, member] of harness.agents.members)
-    harness.agents.members.set(name, { ...member, certificates: { agent: agent ?? "", mysqld } });
+  harness.agents.updateAllMembers({ certificates: { agent: agent ?? "", mysqld } });
 }
 
 const isTrusted = (leaf: string, by: readonly string[]): boolean =>

@@ -8,7 +8,6 @@ import {
   inspectCertificate,
   type CertificateKeyPair,
 } from "../core/cluster/secrets/certificates";
-import { buildSampleCluster } from "../../test/kit/controller/fakes";
 import { ClusterTestHarness } from "../../test/kit/controller/clusterHarness";
 import type { Secret } from "../../lib/kube/objects";
 import { listAgentCertificateNames, listServerCertificateNames } from "./names";
@@ -113,8 +112,7 @@ test("the certificate honours spec.tls.sans and spec.tls.duration", async () => 
     duration: "48h",
     renewBefore: "12h",
   };
-  harness.kube.put(buildSampleCluster({ tls }));
-  await harness.reconcile();
+  await harness.createCluster({ tls });
   const shown = async () => {
     const pem = Buffer.from(
       harness.kube.find<Secret>("Secret retail/shop-tls")?.data?.["tls.crt"] ?? "",

@@ -133,7 +133,7 @@ test("the app Secret names the main Service, replacing the primary Service that 
 
 test("the app Secret names the primary Service if an unrelated Service has the cluster's name", async () => {
   const harness = new ClusterTestHarness();
-  harness.kube.put({ apiVersion: "v1", kind: "Service", metadata: { name: "shop", namespace: "retail" } });
+  harness.kube.putAt("Service retail/shop");
   await harness.createReadyCluster();
   expect(readSecretHosts(harness)).toEqual([PRIMARY]);
 });

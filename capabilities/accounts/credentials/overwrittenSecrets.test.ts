@@ -22,7 +22,7 @@ test.each(["shop-system", "shop-root", "shop-app"])(
 
     harness.kube.put(original);
     harness.syncStatefulSets();
-    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    harness.simulateHealthyMembers();
     await harness.reconcile();
     expect(harness.condition("Ready").status).toBe("True");
   },

@@ -1,8 +1,7 @@
 /** Mistakes in Secrets that a user created before the cluster must be reported before a login fails. */
 import { expect, test } from "vitest";
 import type { KubeObject } from "../../../lib/kube/objects";
-import { buildSampleCluster } from "../../../test/kit/controller/fakes";
-import { SAMPLE_VOTER_NAMES, ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
+import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
 
 const buildUserSecret = (data: Record<string, string>) =>
   ({
@@ -17,8 +16,7 @@ const buildUserSecret = (data: Record<string, string>) =>
 test("reports Stalled when a Secret is missing a key that the pods need", async () => {
   const harness = new ClusterTestHarness();
   harness.kube.put(buildUserSecret({ password: "secret" }));
-  harness.kube.put(buildSampleCluster());
-  await harness.reconcile();
+  await harness.createCluster();
   expect(harness.condition("Stalled")).toEqual({
     status: "True",
     reason: "SecretIncomplete",
@@ -38,7 +36,7 @@ test("reports a trailing line break in a user name but not in a password, and st
   expect(harness.condition("Ready").status).toBe("True");
   expect(harness.events("Refused")).toHaveLength(1);
   harness.kube.put(buildUserSecret({ username: "app", password: "secret\n", database: "app" }));
-  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  harness.simulateHealthyMembers();
   await harness.reconcile();
   expect(harness.condition("ConfigApplied").status).toBe("True");
 });

@@ -18,9 +18,9 @@ async function reconcileInPhase(
   const { spec, metadata } = buildSampleCluster(grant, { namespace: "east", uid: "east", annotations });
   harness.kube.put({ apiVersion: "porpoise.dev/v1", kind: "MySQLCluster", metadata, spec } as MySQLCluster);
   const site = { phase, epoch: 0, writer: "a", isCurrent: true };
-  harness.agents.members.set("shop-0", { ...harness.agents.members.get("shop-0")!, site });
+  harness.agents.updateMember("shop-0", { site });
   harness.applySpec({ ...harness.cluster().spec, replicaOf: { cluster: "shop", namespace: "east" } });
-  for (let runs = 0; runs < 2; runs++) await harness.reconcile();
+  await harness.reconcileTimes(2);
 }
 
 beforeEach(async () => {
@@ -32,12 +32,7 @@ beforeEach(async () => {
       metadata: { name, namespace: "east" },
     });
   const data = { password: Buffer.from("theirs").toString("base64") };
-  harness.kube.put({
-    apiVersion: "v1",
-    kind: "Secret",
-    metadata: { name: "shop-app", namespace: "east" },
-    data,
-  } as Secret);
+  harness.kube.putAt("Secret east/shop-app", { data });
 });
 
 test("a replica cluster copies the source's password into its app Secret and URLs", async () => {
@@ -63,7 +58,7 @@ test("a revoked replica cluster gets neither the new password nor a link when it
     ...harness.cluster(),
     spec: { ...harness.cluster().spec, replicaOf: { cluster: "shop", namespace: "east" } },
   };
-  harness.kube.put({ ...replica, status: { ...replica.status, access: { approvals } } } as MySQLCluster);
+  harness.kube.putStatus(replica, { ...replica.status, access: { approvals } });
   await reconcileInPhase("follows", { allowedNamespaces: ["retail"] });
   expect(decodeSecretValue(app(), "password")).toBe("theirs");
   expect(harness.kube.find("Secret retail/shop-link")).toBeDefined();

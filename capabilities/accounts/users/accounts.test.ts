@@ -73,7 +73,7 @@ describe("a MySQLUser's password", () => {
       kind: "Secret",
       metadata: { name: "mine", namespace: "retail", labels },
       data: Object.fromEntries(Object.entries(data).map(([key, value]) => [key, btoa(value)])),
-    } as Secret);
+    });
 
   test("is read only from a Secret labelled for that MySQLUser", async () => {
     harness.applyUser("api", { password: { secretName: "mine" } });
@@ -159,11 +159,7 @@ describe("a MySQLUser's password", () => {
   });
 
   test("never overwrites an unrelated Secret", async () => {
-    harness.kube.put({
-      apiVersion: "v1",
-      kind: "Secret",
-      metadata: { name: "api-mysql", namespace: "retail" },
-    });
+    harness.kube.putAt("Secret retail/api-mysql");
     harness.applyUser("api");
     await harness.reconcile();
     expect(harness.describeStatus("MySQLUser retail/api")).toBe(
@@ -210,7 +206,7 @@ describe("a MySQLUser or MySQLDatabase", () => {
     await harness.reconcile();
     expect(harness.kube.calls.slice(before)).toEqual([]);
     const stored = harness.find("MySQLUser retail/api");
-    harness.kube.put({ ...stored, metadata: { ...stored.metadata, generation: 2 } });
+    harness.kube.update(stored, { metadata: { generation: 2 } });
     await harness.reconcile();
     expect(harness.describeStatus("MySQLUser retail/api")).toBe(
       "Pending: Waiting for cluster shop to have a primary.",

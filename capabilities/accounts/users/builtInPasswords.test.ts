@@ -26,7 +26,7 @@ beforeEach(() => {
   [hours, inMysql, tracker] = [0, [], new RecreatedSecretTracker()];
   const metadata = { name: "shop-app", namespace: "retail", labels: buildClusterLabels("shop", "secret") };
   const data = { username: btoa("app"), password: btoa("first") };
-  kube.put({ apiVersion: "v1", kind: "Secret", metadata, data } as Secret);
+  kube.put({ apiVersion: "v1", kind: "Secret", metadata, data });
 });
 
 async function run(passwords: MySQLClusterSpec["passwords"]): Promise<readonly DesiredLogin[]> {

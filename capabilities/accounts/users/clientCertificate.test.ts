@@ -33,7 +33,7 @@ async function newAuthority(): Promise<void> {
   authority = await createCertificateAuthority("porpoise retail/shop", new Date(from), new Date(until));
   const metadata = { name: "shop-ca", namespace: "retail" };
   const data = encoded({ "tls.crt": authority.certificate, "tls.key": authority.key });
-  kube.put({ apiVersion: "v1", kind: "Secret", metadata, data } as Secret);
+  kube.put({ apiVersion: "v1", kind: "Secret", metadata, data });
 }
 
 beforeEach(async () => {
@@ -105,7 +105,7 @@ test("deletes an unused client Secret, but keeps and reports an unrelated one", 
   await prepare();
   expect(await prepare(user("api", false))).toBeUndefined();
   expect(kube.find(CLIENT)).toBeUndefined();
-  kube.put({ apiVersion: "v1", kind: "Secret", metadata: { name: "api-client", namespace: "retail" } });
+  kube.putAt("Secret retail/api-client");
   expect(await prepare(user("api", false))).toBeUndefined();
   expect(await prepare()).toBe(
     "Secret api-client already exists and does not belong to this MySQLUser. Delete or rename one of them.",

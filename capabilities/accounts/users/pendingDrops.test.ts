@@ -3,7 +3,7 @@ import { beforeEach, expect, test } from "vitest";
 import { buildClusterLabels } from "../../../api/kinds/labels";
 import { SAMPLE_PRIMARY_AGENT, AccountsTestHarness } from "../../../test/kit/controller/accountsHarness";
 import { buildSampleCluster } from "../../../test/kit/controller/fakes";
-import type { KubeObject, Secret } from "../../../lib/kube/objects";
+import type { Secret } from "../../../lib/kube/objects";
 import { KubeError } from "../../../lib/kube/port";
 import { readPendingAccountDrops } from "./pendingDrops";
 
@@ -16,7 +16,7 @@ const secret = (): Secret => harness.kube.find<Secret>(SYSTEM)!;
 beforeEach(async () => {
   harness = new AccountsTestHarness();
   const metadata = { name: "shop-system", namespace: "retail", labels: buildClusterLabels("shop", "secret") };
-  harness.kube.put({ apiVersion: "v1", kind: "Secret", metadata, data: { password: btoa("x") } } as Secret);
+  harness.kube.put({ apiVersion: "v1", kind: "Secret", metadata, data: { password: btoa("x") } });
 });
 
 /** Creates an account, then deletes its cluster and retains the volumes. */
@@ -24,13 +24,13 @@ async function leaveBehind(spec = {}): Promise<void> {
   harness.applyUser("late", spec);
   await harness.reconcile();
   const user = harness.find("MySQLUser retail/late");
-  harness.kube.put({ ...user, status: { ...user.status, hosts: ["%"] } } as KubeObject);
+  harness.kube.update(user, { status: { hosts: ["%"] } });
   harness.kube.objects.delete(CLUSTER);
 }
 
 async function remove(): Promise<void> {
   const user = harness.find("MySQLUser retail/late");
-  harness.kube.put({ ...user, metadata: { ...user.metadata, deletionTimestamp: "2026-11-21T12:00:00Z" } });
+  harness.kube.update(user, { metadata: { deletionTimestamp: "2026-11-21T12:00:00Z" } });
   await harness.reconcile();
   if (!harness.find("MySQLUser retail/late")) harness.controller.onDeleted(user);
 }

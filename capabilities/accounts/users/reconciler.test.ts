@@ -18,10 +18,7 @@ test("accounts are reconciled on each change of the site's role, and shared only
   accountRegistry.update("east/shop", { caBundle: "", host: "", port: 3306 });
   const runAs = async (phase: string) => {
     changed.length = 0;
-    harness.agents.members.set("shop-0", {
-      ...harness.agents.members.get("shop-0")!,
-      site: { phase, epoch: 1 },
-    });
+    harness.agents.updateMember("shop-0", { site: { phase, epoch: 1 } });
     await harness.reconcile();
     return accountRegistry.get("retail/shop");
   };

@@ -2,7 +2,6 @@
 import { join } from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
-import type { KubeObject } from "../../../lib/kube/objects";
 import { expectToMatchGoldenFile, omitServerFields } from "../../../test/kit/controller/fakes";
 import { merge } from "../../../test/kit/controller/mergePatch";
 import { ArchiveTestHarness } from "../../../test/kit/controller/archiveHarness";
@@ -66,15 +65,14 @@ describe("archiver lifecycle", () => {
   test("deletes the archiver when archiving is disabled or the last pod of a stopped cluster is gone", async () => {
     await startArchiver();
     harness.applySpec({ backup: { ...SAMPLE_BACKUP_STORES, archive: { enabled: false } } });
-    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    harness.simulateHealthyMembers();
     await harness.reconcile();
     expect(harness.deployment()).toBeUndefined();
     harness.applySpec({ backup: SAMPLE_BACKUP_STORES });
-    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    harness.simulateHealthyMembers();
     await harness.reconcile();
     expect(harness.deployment()).toBeDefined();
-    harness.applySpec({ backup: SAMPLE_BACKUP_STORES, stopped: true });
-    await harness.reconcile();
+    await harness.reconcileSpec({ backup: SAMPLE_BACKUP_STORES, stopped: true });
     expect(harness.deployment()).toBeDefined();
     for (const name of SAMPLE_VOTER_NAMES) harness.kube.objects.delete(`Pod retail/${name}-0`);
     harness.agents.members.clear();
@@ -112,12 +110,7 @@ describe("archiver permissions", () => {
 
 describe("archiver placement and store access", () => {
   const claim = (...accessModes: readonly string[]) =>
-    harness.kube.put({
-      apiVersion: "v1",
-      kind: "PersistentVolumeClaim",
-      spec: { accessModes },
-      metadata: { name: "backups", namespace: "retail" },
-    });
+    harness.kube.putAt("PersistentVolumeClaim retail/backups", { spec: { accessModes } });
   const disk = { archive: { store: "disk" } };
   const labels = () => harness.deployment()?.spec?.template.metadata?.labels;
 
@@ -146,7 +139,7 @@ describe("archiver placement and store access", () => {
           labels: { "porpoise.dev/cluster": "shop", "porpoise.dev/claim": "backups" },
         },
         status,
-      } as KubeObject);
+      });
     const replicas = async () => {
       await harness.reconcile();
       return harness.deployment()?.spec?.replicas;
@@ -186,7 +179,7 @@ describe("archiver placement and store access", () => {
         kind: "Secret",
         metadata: { name: "keys", ...home },
         data,
-      } as KubeObject);
+      });
     const spec = { secretName: "keys", s3: { bucket: "all" }, allowedNamespaces: ["retail"] };
     const metadata = { name: "shared", ...home };
     harness.kube.put({
@@ -194,7 +187,7 @@ describe("archiver placement and store access", () => {
       kind: "MySQLBackupStore",
       metadata,
       spec,
-    } as KubeObject);
+    });
     keys({ username: "1" });
     await startArchiver({ stores: [{ name: "main", ref: { name: "shared", ...home } }] });
     const copy = () => harness.kube.find("Secret retail/shop-archive-4b0c1a5e-store");

@@ -28,25 +28,25 @@ beforeEach(async () => {
 });
 
 function deleteCluster(finalizers = [CLEANUP], annotations = {}): void {
-  const { metadata, ...rest } = harness.cluster();
   const deletionTimestamp = new Date(harness.nowMs).toISOString();
-  const all = { ...metadata.annotations, ...annotations };
-  harness.kube.put({ ...rest, metadata: { ...metadata, deletionTimestamp, finalizers, annotations: all } });
-}
-
-function updateMember(name: string, change: Partial<MemberStatus>): void {
-  harness.agents.members.set(name, { ...harness.agents.members.get(name)!, ...change });
+  harness.kube.update(harness.cluster(), { metadata: { deletionTimestamp, finalizers, annotations } });
 }
 
 function closeMembers(last: number, more: Partial<MemberStatus> = {}): void {
   for (const name of SAMPLE_VOTER_NAMES)
-    updateMember(name, { role: "replica", closed: true, executed: upTo(last), received: "", ...more });
+    harness.agents.updateMember(name, {
+      role: "replica",
+      closed: true,
+      executed: upTo(last),
+      received: "",
+      ...more,
+    });
 }
 
 async function runFor(seconds: number): Promise<void> {
   await harness.reconcile();
   harness.nowMs += (seconds - 3) * 1_000;
-  for (let count = 0; count < 3; count++) await harness.reconcile();
+  await harness.reconcileTimes(3);
 }
 
 const isTornDown = (): boolean => harness.listStatefulSetNames().length === 0;
@@ -78,8 +78,7 @@ test.each([
   expect(isTornDown()).toBe(false);
 
   harness.reportArchiveState({ gtids: upTo(453) });
-  await harness.reconcile();
-  await harness.reconcile();
+  await harness.reconcileTimes(2);
   expect(isTornDown()).toBe(true);
   expect(harness.events("Succeeded")).toEqual([expect.stringContaining("archived its last commits")]);
   expect(harness.events("ArchiveIncomplete")).toEqual([]);
@@ -89,7 +88,7 @@ test("deletes an idle cluster within five reconciles, without replacing its arch
   deleteCluster();
   await harness.reconcile();
   closeMembers(290);
-  for (let count = 0; count < 4; count++) await harness.reconcile();
+  await harness.reconcileTimes(4);
   expect(isTornDown()).toBe(true);
   expect(getSourceHost()).toBe("shop-primary.retail.svc");
 });
@@ -118,10 +117,10 @@ test("does not wait if the archiver finds that an empty archive needs no segment
 test("waits for every writer of a multi-primary group, and for the commits of each", async () => {
   deleteCluster();
   closeMembers(290);
-  updateMember("shop-2", { closed: false });
+  harness.agents.updateMember("shop-2", { closed: false });
   await harness.reconcile();
   expect(harness.condition("Reconciling").message).toContain("shop-2 to close to clients");
-  updateMember("shop-2", { closed: true, executed: upTo(291) });
+  harness.agents.updateMember("shop-2", { closed: true, executed: upTo(291) });
   await runFor(10);
   expect(isTornDown()).toBe(false);
 });
@@ -129,7 +128,7 @@ test("waits for every writer of a multi-primary group, and for the commits of ea
 test("reads the new primary if a failover preceded the closing", async () => {
   deleteCluster();
   closeMembers(300, { term: 2 });
-  updateMember("shop-2", { executed: upTo(310) });
+  harness.agents.updateMember("shop-2", { executed: upTo(310) });
   await harness.reconcile();
   expect(getSourceHost()).toMatch(/^shop-2-0\./);
 });
@@ -153,7 +152,7 @@ describe("gives up with an event", () => {
   test("after a minute if the primary is lost, having archived the most advanced replica", async () => {
     deleteCluster();
     closeMembers(300);
-    updateMember("shop-2", { received: upTo(310) });
+    harness.agents.updateMember("shop-2", { received: upTo(310) });
     harness.agents.members.delete("shop-0");
     await runFor(62);
     expect(getSourceHost()).toMatch(/^shop-2-0\./);
@@ -214,8 +213,7 @@ describe("with finalBackup", () => {
     await harness.reconcile();
     const why = "unable to create new content in namespace retail because it is being terminated";
     vi.spyOn(harness.kube, "dryRunCreate").mockRejectedValue(new KubeError(403, "create Event", why));
-    await harness.reconcile();
-    await harness.reconcile();
+    await harness.reconcileTimes(2);
     expect(isTornDown()).toBe(true);
   });
 });

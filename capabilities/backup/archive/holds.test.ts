@@ -135,8 +135,7 @@ describe("reports", () => {
 
   test("a hole that a backup follows in an event, once an hour", async () => {
     harness.reportArchiveState({ hole, from: hoursAgo(1), to: hoursAgo(0) });
-    await harness.reconcile();
-    await harness.reconcile();
+    await harness.reconcileTimes(2);
     expect(findEvents("ArchiveGap")).toMatchObject([{ count: 1, message: expect.stringContaining(period) }]);
     harness.nowMs += HOUR_MS;
     await harness.reconcile();

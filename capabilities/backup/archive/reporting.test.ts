@@ -109,10 +109,7 @@ describe("the Recoverable condition", () => {
     await startArchiver();
     harness.createBackup("nightly");
     const endTime = timestampAfter(0);
-    harness.kube.put({
-      ...harness.backup("nightly")!,
-      status: { phase: "Succeeded", endTime },
-    } as KubeObject);
+    harness.kube.putStatus(harness.backup("nightly")!, { phase: "Succeeded", endTime });
     await harness.sweep();
     to = timestampAfter(0);
     harness.reportArchiveState({ from: to, to });
@@ -179,7 +176,7 @@ describe("the Recoverable condition", () => {
       "the store is missing from the spec",
       () => {
         harness.applySpec({ backup: { ...SAMPLE_BACKUP_STORES, archive: { store: "away" } } });
-        harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+        harness.simulateHealthyMembers();
       },
       "Cause: The archiver is waiting for store away to be added to spec.backup.stores. Archiving resumes automatically once this is fixed.",
     ],
@@ -212,17 +209,14 @@ describe("the Recoverable condition", () => {
   test("reports a missing Secret from the pod's events after one minute", async () => {
     harness.startPod(pending("True"));
     const pod = harness.pod()!;
-    harness.kube.put({ ...pod, metadata: { ...pod.metadata, uid: "pod-1" } });
-    harness.kube.put({
-      apiVersion: "v1",
-      kind: "Event",
+    harness.kube.update(pod, { metadata: { uid: "pod-1" } });
+    harness.kube.putAt("Event retail/e", {
       type: "Warning",
       reason: "FailedMount",
       lastTimestamp: timestampAfter(0),
-      metadata: { name: "e", namespace: "retail" },
       involvedObject: { uid: "pod-1" },
       message: 'MountVolume.SetUp failed: secret "backup-key" not found',
-    } as KubeObject);
+    });
     await harness.reconcile();
     harness.nowMs += MINUTE;
     await harness.reconcile();
@@ -234,7 +228,7 @@ describe("the Recoverable condition", () => {
 
   test("names the Job on another node for which the archiver released the store's volume", async () => {
     harness.applySpec({ backup: { ...SAMPLE_BACKUP_STORES, archive: { store: "disk" } } });
-    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    harness.simulateHealthyMembers();
     await harness.reconcile();
     harness.startPod();
     const pod = harness.pod()!;
@@ -256,8 +250,7 @@ describe("the Recoverable condition", () => {
       to,
       gap: { until: "2026-11-21T04:00:00Z", gtids: "5e0c:7-9", number: 4, isOtherKey: true },
     });
-    await harness.reconcile();
-    await harness.reconcile();
+    await harness.reconcileTimes(2);
     const message =
       "Since 2026-11-21T04:00:00Z the archive has used a different encryption key from the backups, so no later point in time can be restored. " +
       "Create a MySQLBackup to enable point-in-time recovery from that backup onwards. Keep the previous key to restore to earlier times.";
@@ -272,8 +265,7 @@ describe("the Recoverable condition", () => {
       number: 4,
     };
     harness.reportArchiveState({ to, gap });
-    await harness.reconcile();
-    await harness.reconcile();
+    await harness.reconcileTimes(2);
     const message =
       "Binary logs from 2026-11-21T03:00:00Z to 2026-11-21T04:00:00Z were purged before they were archived, so no point in that " +
       "period can be restored. Create a MySQLBackup to enable point-in-time recovery from that backup onwards.";
@@ -291,7 +283,7 @@ test("an archiver that a quota refuses is reported before the first backup, unti
   await harness.sweep();
   harness.kube.objects.delete(`Pod retail/${harness.pod()!.metadata.name}`);
   const conditions = [{ type: "ReplicaFailure", status: "True", message: "exceeded quota: pods" }];
-  harness.kube.put({ ...harness.deployment()!, status: { conditions } } as KubeObject);
+  harness.kube.putStatus(harness.deployment()!, { conditions });
   harness.nowMs += 2 * MINUTE;
   await harness.reconcile();
   const noBackup = "shop has no successful backup yet.";
@@ -313,10 +305,7 @@ describe("binary logs that are not archived yet", () => {
       "binlog_expire_logs_auto_purge"
     ];
   const disk = (name: string, free: number) =>
-    harness.agents.members.set(name, {
-      ...harness.agents.members.get(name)!,
-      disk: { freeBytes: free, totalBytes: 100 },
-    });
+    harness.agents.updateMember(name, { disk: { freeBytes: free, totalBytes: 100 } });
 
   test("are retained by every member with free space until the archiver has read them", async () => {
     await startArchiver();
@@ -325,21 +314,18 @@ describe("binary logs that are not archived yet", () => {
     await harness.reconcile();
     expect(SAMPLE_VOTER_NAMES.map(purges)).toEqual(["ON", "ON", "ON"]);
     harness.nowMs += 48 * 60 * MINUTE;
-    await harness.reconcile();
-    await harness.reconcile();
+    await harness.reconcileTimes(2);
     expect(harness.cluster().status?.backup?.keepingLogs).toEqual(SAMPLE_VOTER_NAMES);
     expect(SAMPLE_VOTER_NAMES.map(purges)).toEqual(["OFF", "OFF", "OFF"]);
     expect(harness.events("LogsKept")).toEqual([
       "Suspended binary log purging on shop-0, shop-1, shop-2 until archiving catches up.",
     ]);
     disk("shop-1", 9);
-    await harness.reconcile();
-    await harness.reconcile();
+    await harness.reconcileTimes(2);
     expect(SAMPLE_VOTER_NAMES.map(purges)).toEqual(["OFF", "ON", "OFF"]);
     expect(harness.events("LogsGivenUp")).toHaveLength(1);
     harness.reportArchiveState({ to: timestampAfter(0) });
-    await harness.reconcile();
-    await harness.reconcile();
+    await harness.reconcileTimes(2);
     expect(harness.cluster().status?.backup?.keepingLogs).toBeUndefined();
     expect(SAMPLE_VOTER_NAMES.map(purges)).toEqual(["ON", "ON", "ON"]);
     expect(harness.events("LogsReleased")).toHaveLength(1);
@@ -352,9 +338,8 @@ describe("binary logs that are not archived yet", () => {
     harness.nowMs += 48 * 60 * MINUTE;
     await harness.reconcile();
     harness.applySpec({});
-    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
-    await harness.reconcile();
-    await harness.reconcile();
+    harness.simulateHealthyMembers();
+    await harness.reconcileTimes(2);
     expect(SAMPLE_VOTER_NAMES.map(purges)).toEqual(["ON", "ON", "ON"]);
     expect(harness.events("LogsReleased")).toHaveLength(1);
   });
@@ -387,7 +372,7 @@ describe("the archive's base backup", () => {
     [18, 19, 20].forEach((day) => addScheduledBackup(`of-${day}`, day));
     const failed = { phase: "Failed", path: "c/base/x", endTime: timestampAfter(-MINUTE) };
     harness.createBackup("failed", { expires: "1s" });
-    harness.kube.put({ ...harness.backup("failed")!, status: failed } as KubeObject);
+    harness.kube.putStatus(harness.backup("failed")!, failed);
     await harness.sweep();
     await harness.sweep();
     expect(left()).toEqual(["of-18", "of-19", "of-20"]);

@@ -7,8 +7,7 @@ const UUID = "5e0c0000-0000-4000-8000-000000000001";
 const logs = { binary: { maxSize: "2Gi" } };
 
 async function readLimit(harness: ArchiveTestHarness) {
-  await harness.reconcile();
-  await harness.reconcile();
+  await harness.reconcileTimes(2);
   return harness.agents.intents.get("shop-1-0.shop-instances.retail.svc")?.at(-1)?.binlogLimit;
 }
 

@@ -1,5 +1,4 @@
 import { expect, test } from "vitest";
-import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import { BackupTestHarness, SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
 import { VOLUME_SNAPSHOT_TYPE } from "../jobs/snapshots";
 import { buildIdleSchedule } from "../../../test/kit/controller/retentionFixtures";
@@ -35,10 +34,7 @@ async function recreateBackup({
 
 async function deleteOldBackup(harness: BackupTestHarness) {
   const backup = harness.backup("old")!;
-  harness.kube.put({
-    ...backup,
-    metadata: { ...backup.metadata, deletionTimestamp: "2026-11-21T12:00:00Z" },
-  });
+  harness.kube.update(backup, { metadata: { deletionTimestamp: "2026-11-21T12:00:00Z" } });
   await harness.sweep();
 }
 
@@ -91,10 +87,7 @@ test.each<[string, Record<string, string>]>([
 test("a re-created backup is not adopted while the original exists in another namespace", async () => {
   const harness = await recreateBackup();
   harness.createBackup("old", {}, "production");
-  harness.kube.put({
-    ...harness.backup("old", "production"),
-    status: { phase: "Succeeded", path: PATH },
-  } as MySQLBackup);
+  harness.kube.putStatus(harness.backup("old", "production"), { phase: "Succeeded", path: PATH });
   await harness.sweep();
   expect(harness.backup("old")?.status?.path).toBeUndefined();
 });

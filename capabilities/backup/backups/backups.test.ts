@@ -2,11 +2,7 @@
 import { join } from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
 import { rejectField } from "../../../api/kinds/problem";
-import {
-  expectToMatchGoldenFile,
-  buildSampleMemberStatus,
-  buildSampleCluster,
-} from "../../../test/kit/controller/fakes";
+import { expectToMatchGoldenFile, buildSampleMemberStatus } from "../../../test/kit/controller/fakes";
 import {
   SUCCESSFUL_BACKUP_RESULT,
   BackupTestHarness,
@@ -128,7 +124,7 @@ describe("B5: a backup is tied to the lifetime of one source pod", () => {
   });
   const replaced = (name: string) => {
     const pod = harness.kube.find(`Pod retail/${name}`)!;
-    harness.kube.put({ ...pod, metadata: { ...pod.metadata, uid: "another" } });
+    harness.kube.update(pod, { metadata: { uid: "another" } });
   };
 
   test("fails immediately when the source pod is replaced, deletes the partial data and starts the next backup", async () => {
@@ -191,7 +187,7 @@ describe("B5: a backup is tied to the lifetime of one source pod", () => {
   function deleteBackupPod(): void {
     harness.kube.objects.delete(`Pod retail/${expectedJobName(1)}-x7k2p`);
     const [job] = harness.jobs();
-    harness.kube.put({ ...job, status: { failed: 1 } } as never);
+    harness.kube.putStatus(job, { failed: 1 });
   }
 });
 
@@ -325,8 +321,7 @@ describe("backups of a cluster that is not being reconciled", () => {
     await harness.reconcile();
     harness.startJobs();
     harness.createBackup("second");
-    harness.applySpec({ backup: SAMPLE_BACKUP_STORES, paused: true });
-    await harness.reconcile();
+    await harness.reconcileSpec({ backup: SAMPLE_BACKUP_STORES, paused: true });
     expect(harness.describeBackup("second")).toBe("Pending: Waiting for cluster shop to be unpaused.");
     harness.finishJob(expectedJobName(1), SUCCESSFUL_BACKUP_RESULT);
     await harness.reconcile();
@@ -345,18 +340,12 @@ describe("backups of a cluster that is not being reconciled", () => {
 });
 
 describe("a backup to a MySQLBackupStore", () => {
-  const store = (spec: object) =>
-    harness.kube.put({
-      apiVersion: "porpoise.dev/v1",
-      kind: "MySQLBackupStore",
-      spec,
-      metadata: { name: "shared", namespace: "platform" },
-    });
+  const store = (spec: object) => harness.kube.putAt("MySQLBackupStore platform/shared", { spec });
   beforeEach(() => {
     harness.applySpec({
       backup: { stores: [{ name: "main", ref: { name: "shared", namespace: "platform" } }] },
     });
-    harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+    harness.simulateHealthyMembers();
   });
 
   test("waits until the store exists and allows the cluster's namespace", async () => {
@@ -377,12 +366,7 @@ describe("a backup to a MySQLBackupStore", () => {
 
   test("uses a copy of the store's credentials that the Job owns", async () => {
     const data = { "any.json": btoa('{"type": "service_account"}') };
-    harness.kube.put({
-      apiVersion: "v1",
-      kind: "Secret",
-      data: { ...data, other: "aGk=" },
-      metadata: { name: "keys", namespace: "platform" },
-    });
+    harness.kube.putAt("Secret platform/keys", { data: { ...data, other: "aGk=" } });
     store({ gcs: { bucket: "all" }, secretName: "keys", allowedNamespaces: ["*"] });
     harness.createBackup("nightly");
     await harness.reconcile();
@@ -395,15 +379,9 @@ describe("a backup to a MySQLBackupStore", () => {
 test("never copies a ServiceAccount token as store credentials", async () => {
   const ref = { name: "shared", namespace: "platform" };
   harness.applySpec({ backup: { stores: [{ name: "main", ref }], archive: { enabled: false } } });
-  harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+  harness.simulateHealthyMembers();
   const type = "kubernetes.io/service-account-token";
-  harness.kube.put({
-    apiVersion: "v1",
-    kind: "Secret",
-    type,
-    data: { token: "eA==" },
-    metadata: { name: "admin-token", namespace: "platform" },
-  });
+  harness.kube.putAt("Secret platform/admin-token", { type, data: { token: "eA==" } });
   harness.kube.put({
     apiVersion: "porpoise.dev/v1",
     kind: "MySQLBackupStore",
@@ -443,7 +421,7 @@ test("backup Jobs match the golden manifests", async () => {
   };
   const job = { deadline: "6h", pod };
   harness.applySpec({ backup: { stores, encryption, scratch, rateLimit: "50Mi", compression: "none", job } });
-  harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+  harness.simulateHealthyMembers();
   harness.createBackup("weekly");
   await harness.reconcile();
   golden("backup-nfs.yaml");
@@ -451,8 +429,7 @@ test("backup Jobs match the golden manifests", async () => {
 
 test("reports NoStore in the Recoverable condition of a cluster without a store", async () => {
   harness = new BackupTestHarness();
-  harness.kube.put(buildSampleCluster());
-  await harness.reconcile();
+  await harness.createCluster();
   expect(harness.condition("Recoverable")).toEqual({
     status: "False",
     reason: "NoStore",

@@ -22,21 +22,18 @@ beforeEach(async () => {
   await harness.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
   await harness.sweep();
 });
-const reconcileTimes = async (count: number): Promise<void> => {
-  for (let i = 0; i < count; i++) await harness.reconcile();
-};
 const backupClusterId = (name: string) => harness.backup(name)?.status?.path?.split("/")[0];
 const clusterId = () => harness.cluster().metadata.annotations?.["porpoise.dev/cluster-id"];
 
 /** Advances MySQLRestore "back" to just before the swap. */
 async function closeForSwap(): Promise<void> {
   harness.createRestore("back");
-  await reconcileTimes(2);
+  await harness.reconcileTimes(2);
   harness.startJobs();
   harness.finishJob(harness.getRestoreJobName("back"), SUCCESSFUL_BACKUP_RESULT);
   await harness.reconcile();
   harness.openMembers("shop-1");
-  await reconcileTimes(2);
+  await harness.reconcileTimes(2);
   harness.closeMembers();
 }
 
@@ -55,7 +52,7 @@ async function completeBackup(name: string): Promise<void> {
     ...SUCCESSFUL_BACKUP_RESULT,
     endedAt: new Date(harness.nowMs).toISOString(),
   });
-  await reconcileTimes(2);
+  await harness.reconcileTimes(2);
 }
 
 describe("backups during an in-place restore", () => {
@@ -70,7 +67,7 @@ describe("backups during an in-place restore", () => {
     await completeSwap(); // The member is now the primary, but its cluster ID is not recorded yet.
     expect(harness.backup("after")?.status?.path).toBeUndefined();
     harness.openMembers("shop-1");
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     expect(backupClusterId("after")).toBe(clusterId());
     expect(backupClusterId("after")).not.toBe(former);
   });
@@ -105,14 +102,11 @@ describe("backups during an in-place restore", () => {
     await harness.reconcile();
     const path = harness.backup("early")?.status?.path;
     await closeForSwap();
-    harness.kube.put({ ...harness.findJobPod("early-00000001")!, status: { phase: "Pending" } } as never);
-    harness.kube.put({
-      ...harness.backup("early")!,
-      status: { ...harness.backup("early")?.status, phase: "Pending" },
-    } as never);
+    harness.kube.putStatus(harness.findJobPod("early-00000001")!, { phase: "Pending" });
+    harness.kube.update(harness.backup("early")!, { status: { phase: "Pending" } });
     await completeSwap();
     harness.openMembers("shop-1");
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     expect(harness.backup("early")?.status?.path).not.toBe(path);
     expect(backupClusterId("early")).toBe(clusterId());
   });
@@ -124,7 +118,7 @@ describe("backups during an in-place restore", () => {
     await closeForSwap();
     await completeSwap();
     harness.openMembers("shop-1");
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     expect(harness.condition("Recoverable")).toMatchObject({ status: "False", reason: "BackupOverdue" });
     expect(harness.condition("Recoverable").message).toMatch(
       /^shop has no successful backup of its current data: backup old \(\S+\) was taken before the data was replaced\. Create a MySQLBackup\.$/,
@@ -145,7 +139,7 @@ test("adds a missing full stop to a backup error in the Recoverable condition", 
   harness.startJobs();
   harness.nowMs += 1_000;
   harness.finishJob("bad-00000002", { error: "s3: access denied" }, 1);
-  await reconcileTimes(2);
+  await harness.reconcileTimes(2);
   expect(harness.condition("Recoverable").message).toMatch(
     /^Backup bad failed: s3: access denied\. The last successful backup is good/,
   );
@@ -172,22 +166,22 @@ test("an in-place restore keeps the proxy pods, and a later quorum recovery repl
   const readTemplate = () =>
     harness.kube.find<ProxyDeployment>("Deployment retail/shop-proxy")!.spec?.template;
   harness.applySpec({ backup: SAMPLE_BACKUP_STORES, proxy: { type: "haproxy" } });
-  harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
-  await reconcileTimes(2);
+  harness.simulateHealthyMembers();
+  await harness.reconcileTimes(2);
   const [before, former] = [readTemplate(), clusterId()];
   await closeForSwap();
   await completeSwap();
   harness.openMembers("shop-1");
-  await reconcileTimes(2);
+  await harness.reconcileTimes(2);
   expect(clusterId()).not.toBe(former);
   expect(readTemplate()).toEqual(before);
 
   harness.dependencies = { ...harness.dependencies, reconcilers: createTestReconcilers() }; // These know of no restore.
-  await reconcileTimes(2);
+  await harness.reconcileTimes(2);
   expect(readTemplate()).toEqual(before);
 
   const recovered = { clusterId: "0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f11", formerClusterIds: [clusterId()!] };
   harness.simulateHealthyMembers(["shop-1"], recovered);
-  await reconcileTimes(2);
+  await harness.reconcileTimes(2);
   expect(JSON.stringify(readTemplate())).toContain(recovered.clusterId);
 });

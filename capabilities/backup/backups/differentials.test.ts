@@ -3,7 +3,7 @@ import { Registry } from "prom-client";
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import { ANNOTATION, LABEL, buildClusterLabels } from "../../../api/kinds/labels";
 import type { MySQLBackupSpec } from "../../../api/kinds/mysqlbackup";
-import { toObjectRef, type KubeObject } from "../../../lib/kube/objects";
+import { toObjectRef } from "../../../lib/kube/objects";
 import { KubeError } from "../../../lib/kube/port";
 import {
   BackupTestHarness,
@@ -112,7 +112,7 @@ describe("choosing the base", () => {
 
   test("spec.from and replication lag take precedence over the base's source", async () => {
     expect((await takeBackup("monday", { type: "auto", from: 1 })).source).toBe("shop-1");
-    harness.agents.members.set("shop-2", { ...harness.agents.members.get("shop-2")!, lagMs: 60_000 });
+    harness.agents.updateMember("shop-2", { lagMs: 60_000 });
     expect(await takeBackup("tuesday", DIFFERENTIAL)).toMatchObject({
       type: "differential",
       source: "shop-1",
@@ -255,7 +255,7 @@ describe("deleting a base with its data", () => {
   test("does not block the deletion of its namespace, whatever other namespaces claim", async () => {
     const status = await takeBackup("monday", DIFFERENTIAL);
     harness.createBackup("guest", DIFFERENTIAL, "web");
-    harness.kube.put({ ...harness.backup("guest", "web")!, status } as KubeObject);
+    harness.kube.putStatus(harness.backup("guest", "web")!, status);
     const why = "unable to create new content in namespace retail because it is being terminated";
     vi.spyOn(harness.kube, "create").mockRejectedValue(new KubeError(403, "create", why));
     await markDeleted("sunday");
@@ -273,7 +273,7 @@ describe("retention", () => {
       kind: "MySQLBackupSchedule",
       metadata: { name: "nightly", namespace: "retail", generation: 1, creationTimestamp },
       spec: { cluster: "shop", schedule: "30 2 * * *", ...spec },
-    } as KubeObject);
+    });
   }
 
   test("a schedule with type auto takes a differential backup", async () => {

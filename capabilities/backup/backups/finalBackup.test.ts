@@ -1,7 +1,6 @@
 /** With `deletion.finalBackup`, a deleted cluster keeps serving until it is backed up. */
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
-import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 import {
   SUCCESSFUL_BACKUP_RESULT,
   BackupTestHarness,
@@ -26,7 +25,7 @@ beforeEach(async () => {
 function deleteCluster(finalizers = ["porpoise.dev/cleanup"]): void {
   const cluster = harness.cluster();
   const deletionTimestamp = new Date(harness.nowMs).toISOString();
-  harness.kube.put({ ...cluster, metadata: { ...cluster.metadata, deletionTimestamp, finalizers } });
+  harness.kube.update(cluster, { metadata: { deletionTimestamp, finalizers } });
 }
 
 const listBackups = () => harness.kube.all("MySQLBackup") as MySQLBackup[];
@@ -72,8 +71,7 @@ test("removes the cluster after the final backup succeeds, and keeps the backup 
   harness.applySpec(WITHOUT_ARCHIVE);
   const name = await startFinalBackup();
   harness.finishJob(jobName(), SUCCESSFUL_BACKUP_RESULT);
-  await harness.reconcile();
-  await harness.reconcile();
+  await harness.reconcileTimes(2);
   expect(harness.events("Succeeded")).toContain(`Final backup ${name} succeeded. Deleting cluster shop.`);
   await harness.reconcile();
   expect(harness.listStatefulSetNames()).toEqual([]);
@@ -92,8 +90,7 @@ test("removes the cluster after the final backup succeeds, and keeps the backup 
 test("reports a failed final backup, keeps the cluster and retries after ten minutes", async () => {
   const name = await startFinalBackup();
   harness.finishJob(jobName(), { error: "s3: access denied." }, 1);
-  await harness.reconcile();
-  await harness.reconcile();
+  await harness.reconcileTimes(2);
   const stalled = harness.condition("Stalled");
   expect(stalled).toMatchObject({ status: "True", reason: "FinalBackup" });
   expect(stalled.message).toMatch(`Backup ${name} failed: s3: access denied. Retrying at 2026-11-21T12:1`);
@@ -123,8 +120,7 @@ test.each<[string, string, MySQLBackup["spec"]]>([
     status: { phase: "Succeeded", path: "5e0c/base/1" },
     metadata: { name, namespace: "retail", uid: "x", labels },
   });
-  await harness.reconcile();
-  await harness.reconcile();
+  await harness.reconcileTimes(2);
   expect(harness.cluster().metadata.annotations).not.toHaveProperty("porpoise.dev/final-backup");
   expect(harness.listStatefulSetNames()).toEqual(SAMPLE_VOTER_NAMES);
   expect(listBackups()).toHaveLength(2);
@@ -132,8 +128,7 @@ test.each<[string, string, MySQLBackup["spec"]]>([
 
 test("removes the cluster immediately when finalBackup is disabled", async () => {
   await startFinalBackup();
-  harness.applySpec({ ...WITHOUT_ARCHIVE, deletion: { volumes: "delete" } });
-  await harness.reconcile();
+  await harness.reconcileSpec({ ...WITHOUT_ARCHIVE, deletion: { volumes: "delete" } });
   expect(harness.listStatefulSetNames()).toEqual([]);
 });
 
@@ -170,7 +165,7 @@ test.each([
     const why = "unable to create new content in namespace retail because it is being terminated";
     throw new KubeError(403, `create ${kind}`, why);
   });
-  for (let count = 0; count < 3; count++) await harness.reconcile();
+  await harness.reconcileTimes(3);
   expect(harness.listStatefulSetNames()).toEqual([]);
   expect(warn.mock.calls.flat()).toContain(
     "skipping the final backup because the namespace is being deleted",
@@ -179,8 +174,7 @@ test.each([
 
 test("takes no final backup of a cluster that never had a primary", async () => {
   harness = new BackupTestHarness();
-  harness.kube.put(buildSampleCluster(SPEC));
-  await harness.reconcile();
+  await harness.createCluster(SPEC);
   deleteCluster();
   await harness.reconcile();
   expect(listBackups()).toEqual([]);

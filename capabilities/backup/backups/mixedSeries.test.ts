@@ -19,11 +19,9 @@ beforeEach(async () => {
 });
 
 async function reportVersion(mysqlVersion: string): Promise<void> {
-  for (const [name, member] of harness.agents.members)
-    harness.agents.members.set(name, { ...member, mysqlVersion });
+  harness.agents.updateAllMembers({ mysqlVersion });
   await harness.sweep();
-  await harness.reconcile();
-  await harness.reconcile();
+  await harness.reconcileTimes(2);
 }
 
 test.each([
@@ -32,8 +30,7 @@ test.each([
 ])("a backup from %s runs the image of that instance, MySQL %s", async (from, series) => {
   harness.applySpec({ ...harness.cluster().spec, version: "8.4" });
   harness.cluster().metadata.annotations!["porpoise.dev/upgrade-checked"] = "8.4";
-  await harness.reconcile();
-  await harness.reconcile();
+  await harness.reconcileTimes(2);
   harness.syncStatefulSets();
   expect(harness.kube.find<Pod>("Pod retail/shop-2-0")?.spec?.containers[0]?.image).toMatch(/:8\.4$/);
   harness.createBackup("during", { from });

@@ -54,7 +54,7 @@ describe("the schedule controller", () => {
     harness.nowMs += minutes * 60_000;
     await harness.sweep();
     const all = harness.kube.all("MySQLBackup") as unknown as MySQLBackup[];
-    for (const one of all) if (!one.status) harness.kube.put({ ...one, status: { phase: "Failed" } });
+    for (const one of all) if (!one.status) harness.kube.putStatus(one, { phase: "Failed" });
     return all.length;
   }
 

@@ -129,7 +129,7 @@ describe.each([
       };
       put(restore);
       expect(await sweepAfterDays()).toEqual(["older", "real"]);
-      harness.kube.put({ ...restore, status: { phase: "Accepted" } });
+      harness.kube.putStatus(restore, { phase: "Accepted" });
       expect(await sweepAfterDays()).toEqual(["real"]);
     },
   );
@@ -138,7 +138,7 @@ describe.each([
     const copy = buildSampleCluster({ bootstrap: { restore: { backup: "older" } } }, { name: "copy" });
     put(copy);
     expect(await sweepAfterDays()).toEqual(["older", "real"]);
-    harness.kube.put({ ...copy, status: { term: 1 } });
+    harness.kube.putStatus(copy, { term: 1 });
     expect(await sweepAfterDays()).toEqual(["real"]);
   });
 });
@@ -160,7 +160,7 @@ test("keptBecause is set only while a backup is overdue", async () => {
   await sweepAfterDays();
   const kept = harness.backup("only") as MySQLBackup;
   expect(kept.status?.keptBecause).toContain("until a newer one replaces it");
-  harness.kube.put({ ...kept, spec: { ...kept.spec, expires: "90d" } });
+  harness.kube.update(kept, { spec: { expires: "90d" } });
   await sweepAfterDays();
   expect(harness.backup("only")?.status?.keptBecause).toBeUndefined();
 });

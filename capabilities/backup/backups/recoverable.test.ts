@@ -1,7 +1,6 @@
 /** A failed backup stays visible until a backup to the same store has succeeded. */
 import { beforeEach, expect, test } from "vitest";
 import { HEALTHY_REASON } from "../../../api/kinds/conditions";
-import type { KubeObject } from "../../../lib/kube/objects";
 import { BackupTestHarness, SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
 
 let harness: BackupTestHarness;
@@ -25,7 +24,7 @@ function finish(name: string, phase: "Succeeded" | "Failed", store?: string, use
     store: SAMPLE_BACKUP_STORES.stores?.find((one) => one.name === usedStore),
     conditions: [{ type: "Failed", message: "Access denied." }],
   };
-  harness.kube.put({ ...harness.backup(name)!, status } as KubeObject);
+  harness.kube.putStatus(harness.backup(name)!, status);
   return reason();
 }
 

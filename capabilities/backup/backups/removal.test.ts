@@ -147,12 +147,9 @@ test("cancels a running backup that is deleted, and deletes its partial data", a
 
 describe("deleting a backup of a cluster in another namespace", () => {
   const clusterWith = (allowedNamespaces: string[]) =>
-    harness.kube.put({
-      apiVersion: "porpoise.dev/v1",
-      kind: "MySQLCluster",
-      metadata: { name: "shop", namespace: "retail" },
+    harness.kube.putAt("MySQLCluster retail/shop", {
       spec: { backup: SAMPLE_BACKUP_STORES, allowedNamespaces },
-    } as KubeObject);
+    });
 
   test("takes the store from the cluster's spec, not from the backup's status", async () => {
     clusterWith(["web"]);

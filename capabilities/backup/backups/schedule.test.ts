@@ -250,7 +250,7 @@ describe("the schedule controller", () => {
   });
 
   test("deletes expired backups and reports the time of the last success", async () => {
-    harness.kube.put({ ...buildSampleCluster(), status: { clusterId: "5e0c" } });
+    harness.kube.putStatus(buildSampleCluster(), { clusterId: "5e0c" });
     harness.kube.put(
       schedule({ keep: { last: 1 } }, { observedGeneration: 1, nextRun: "2026-11-22T02:30:00Z" }),
     );

@@ -5,7 +5,6 @@ import {
   BackupTestHarness,
   SAMPLE_BACKUP_STORES,
 } from "../../../test/kit/controller/backupHarness";
-import type { KubeObject } from "../../../lib/kube/objects";
 import type { Job } from "../jobs/jobs";
 import { VOLUME_SNAPSHOT_TYPE, type VolumeSnapshot } from "../jobs/snapshots";
 import { findArchiverStartWait, describeKnownSnapshotLimitation, evaluateVolumeSnapshot } from "./snapshot";
@@ -102,7 +101,7 @@ describe("a snapshot backup", () => {
     harness.kube.put({ ...snapshotClass, metadata: { name: "fast-snapshots" } });
   });
   const taken = () => harness.kube.find<VolumeSnapshot>(`VolumeSnapshot retail/${NAME}`);
-  const become = (status: object) => harness.kube.put({ ...taken()!, status } as KubeObject);
+  const become = (status: object) => harness.kube.putStatus(taken()!, status);
   const scratchOf = (job: Job | undefined) =>
     job?.spec?.template.spec?.volumes?.find(({ name }) => name === "scratch")?.ephemeral?.volumeClaimTemplate
       ?.spec;

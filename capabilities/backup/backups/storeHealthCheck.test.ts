@@ -13,7 +13,7 @@ beforeEach(async () => {
     kind: "MySQLBackupStore",
     metadata: { name: "main", namespace: "platform", uid: "abcdef01-2", generation: 1 },
     spec: { s3: { bucket: "all", prefix: "prod" }, secretName: "keys", allowedNamespaces: ["*"] },
-  } as never);
+  });
   await harness.sweep();
 });
 const status = () =>
@@ -83,12 +83,9 @@ test("replaces a Job that cannot start when a cluster provides other pod setting
 test("keeps the blocker that release 0.3.0 recorded when the check times out", async () => {
   const message = "Waits for Kubernetes to make its pod: violates PodSecurity.";
   const conditions = [{ type: "Ready", status: "Unknown", reason: "Checking", message }];
-  harness.kube.put({
-    ...harness.kube.find("MySQLBackupStore platform/main"),
-    status: { ...status(), conditions },
-  } as never);
+  harness.kube.putStatus(harness.kube.find("MySQLBackupStore platform/main"), { ...status(), conditions });
   const timedOut = [{ type: "Failed", status: "True", reason: "DeadlineExceeded" }];
-  harness.kube.put({ ...harness.jobs()[0], status: { conditions: timedOut } } as never);
+  harness.kube.putStatus(harness.jobs()[0], { conditions: timedOut });
   await harness.sweep();
   expect(status()?.conditions?.[0]?.message).toContain(`exceeded its deadline. Last status: ${message}`);
 });
@@ -101,7 +98,7 @@ test("does not recheck a healthy store within an hour unless its spec changes", 
   await harness.sweep();
   expect(harness.jobs()).toEqual([]);
   const stored = harness.kube.find("MySQLBackupStore platform/main")!;
-  harness.kube.put({ ...stored, metadata: { ...stored.metadata, generation: 2 } });
+  harness.kube.update(stored, { metadata: { generation: 2 } });
   await harness.sweep();
   expect(harness.jobs().map(({ metadata }) => metadata.name)).toEqual(["main-abcdef01-2"]);
 });

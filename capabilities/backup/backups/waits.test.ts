@@ -28,8 +28,6 @@ const shared = (own: object) => () => {
     spec: { gcs: { bucket: "all" }, secretName: "keys", ...own },
   } as never);
 };
-const member = (name: string, change: object): void =>
-  void harness.agents.members.set(name, { ...harness.agents.members.get(name)!, ...change });
 /** Makes the API server reject Jobs. */
 const refusesJobs = (reason: string) => () => {
   const create = harness.kube.create.bind(harness.kube);
@@ -50,10 +48,10 @@ function simulateKubernetes(): void {
   const waits = [
     { type: "PodScheduled", status: "False", message: "waiting for ephemeral volume controller" },
   ];
-  harness.kube.put({ ...job, metadata: { ...job.metadata, uid: "job-1" } });
+  harness.kube.update(job, { metadata: { uid: "job-1" } });
   if (pendingEvent.kind === "Pod") harness.startJobs({ phase: "Pending", conditions: waits });
   const pod = harness.findJobPod(job.metadata.name);
-  if (pod) harness.kube.put({ ...pod, metadata: { ...pod.metadata, uid: "pod-1" } });
+  if (pod) harness.kube.update(pod, { metadata: { uid: "pod-1" } });
   const event = {
     type: "Warning",
     involvedObject: { uid: pendingEvent.kind === "Pod" ? "pod-1" : "job-1" },
@@ -93,13 +91,13 @@ describe("a blocked MySQLBackup", () => {
     ["a member that does not exist", noSetup, { from: 7 }, /^shop-7, which does not exist\.$/],
     [
       "lagging replicas",
-      () => ["shop-1", "shop-2"].forEach((name) => member(name, { lagMs: 900_000 })),
+      () => ["shop-1", "shop-2"].forEach((name) => harness.agents.updateMember(name, { lagMs: 900_000 })),
       {},
       /^a healthy replica \(shop-1 is lagging; shop-2 is lagging\)\. To back up the primary instead, use spec\.from: primary\.$/,
     ],
     [
       "a member that is cloning",
-      () => member("shop-2", { mysqld: "cloning" }),
+      () => harness.agents.updateMember("shop-2", { mysqld: "cloning" }),
       {},
       /^shop-2 to finish cloning\.$/,
     ],
@@ -127,7 +125,7 @@ describe("a blocked MySQLBackup", () => {
     ],
   ])("reports %s", async (_, arrange, own, waitsFor) => {
     arrange();
-    harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+    harness.simulateHealthyMembers();
     arrange();
     harness.createBackup("nightly", own);
     harness.createBackup("second", own);
@@ -189,7 +187,7 @@ describe("a blocked MySQLBackup", () => {
     await harness.reconcile();
     const before = size();
     harness.applySpec({ backup: { ...SAMPLE_BACKUP_STORES, scratch: { size: "5Gi" } } });
-    harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+    harness.simulateHealthyMembers();
     await harness.reconcile();
     expect([before, size(), harness.backup("nightly")?.status?.path]).toEqual(["12Gi", "5Gi", path]);
   });
@@ -199,7 +197,7 @@ describe("a blocked MySQLBackup", () => {
     ["1Gi", "2Gi"],
   ])("gives its Job the higher of job.memoryLimit %s and the default", async (memoryLimit, expected) => {
     harness.applySpec({ backup: { ...SAMPLE_BACKUP_STORES, job: { memoryLimit } } });
-    harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+    harness.simulateHealthyMembers();
     harness.createBackup("nightly");
     await harness.reconcile();
     expect(harness.jobs()[0]?.spec?.template.spec?.containers[0]?.resources?.limits?.["memory"]).toBe(
@@ -219,7 +217,7 @@ describe("a blocked MySQLBackup", () => {
     storageClass("keep", "Retain");
     storageClass("gp3", "Delete");
     harness.applySpec({ backup: SAMPLE_BACKUP_STORES, storage: { storageClass: "keep" } });
-    harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+    harness.simulateHealthyMembers();
     harness.createBackup("nightly");
     await harness.reconcile();
     const { volumes = [] } = harness.jobs()[0]?.spec?.template.spec ?? {};
@@ -229,7 +227,7 @@ describe("a blocked MySQLBackup", () => {
 
   test("waits up to a minute for a newly started member to measure its data size", async () => {
     const disk = { freeBytes: 2 ** 30, totalBytes: 100 * 2 ** 30 };
-    for (const name of ["shop-1", "shop-2"]) member(name, { disk });
+    for (const name of ["shop-1", "shop-2"]) harness.agents.updateMember(name, { disk });
     harness.createBackup("nightly");
     await harness.reconcile();
     expect(harness.describeBackup("nightly")).toBe("Pending: Waiting for shop-1 to measure its data size.");
@@ -269,7 +267,7 @@ describe("a MySQLBackupStore", () => {
     const reason = "Waiting for Kubernetes to create the Job's pod: violates PodSecurity";
     expect(status()?.conditions?.[0]?.message).toContain(reason);
     const conditions = [{ type: "Failed", status: "True", reason: "DeadlineExceeded" }];
-    harness.kube.put({ ...harness.jobs()[0], status: { conditions } } as never);
+    harness.kube.putStatus(harness.jobs()[0], { conditions });
     await harness.sweep();
     expect(status()).toMatchObject({ phase: "Unreachable" });
     expect(status()?.conditions?.[0]?.message).toContain(

@@ -1,20 +1,13 @@
 import { expect, test } from "vitest";
 import { BackupTestHarness } from "../../../test/kit/controller/backupHarness";
-import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 
 const SOURCE = { endpoints: [{ host: "db" }], secretName: "old" };
 
 async function startCheck(): Promise<BackupTestHarness> {
   const harness = new BackupTestHarness();
   const data = { username: "bW92ZXI=", password: "eA==" };
-  harness.kube.put({
-    apiVersion: "v1",
-    kind: "Secret",
-    metadata: { name: "old", namespace: "retail" },
-    data,
-  } as never);
-  harness.kube.put(buildSampleCluster({ bootstrap: { clone: { ...SOURCE, checkOnly: true } } }));
-  await harness.reconcile();
+  harness.kube.putAt("Secret retail/old", { data });
+  await harness.createCluster({ bootstrap: { clone: { ...SOURCE, checkOnly: true } } });
   harness.startJobs();
   return harness;
 }
@@ -48,8 +41,7 @@ test("checkOnly creates no volume or instance, and removing it starts the copy w
     spec: { ...checked.spec, bootstrap: { clone: SOURCE } },
   };
   harness.kube.put(changed);
-  await harness.reconcile();
-  await harness.reconcile();
+  await harness.reconcileTimes(2);
   expect(harness.kube.all("PersistentVolumeClaim")).toHaveLength(1);
   expect(JSON.stringify(harness.jobs())).not.toContain("checkOnly");
   expect(harness.condition("Stalled").status).toBe("False");

@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
-import { expectToMatchGoldenFile, buildSampleCluster } from "../../../test/kit/controller/fakes";
+import { expectToMatchGoldenFile } from "../../../test/kit/controller/fakes";
 import { BackupTestHarness, SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
 
 const JOB = "shop-init-4b0c1a5e";
@@ -14,11 +14,10 @@ beforeEach(() => {
 });
 
 const create = async (init: NonNullable<NonNullable<MySQLClusterSpec["bootstrap"]>["init"]>, more = {}) => {
-  harness.kube.put(buildSampleCluster({ ...more, bootstrap: { init } }));
-  await harness.reconcile();
+  await harness.createCluster({ ...more, bootstrap: { init } });
 };
 const put = (kind: "ConfigMap" | "Secret", name: string, data: Record<string, string>) =>
-  harness.kube.put({ apiVersion: "v1", kind, metadata: { name, namespace: "retail" }, data } as never);
+  harness.kube.put({ apiVersion: "v1", kind, metadata: { name, namespace: "retail" }, data });
 const message = () => harness.condition("Reconciling").message;
 
 test("needs no Job for only a database and an owner, which go into the application Secret", async () => {
@@ -79,8 +78,7 @@ describe("bootstrapping from SQL", () => {
     await harness.reconcile();
     expect(harness.jobs()).toHaveLength(1);
     put("ConfigMap", "schema", { "1.sql": "CREATE TABLE t (a INT)" });
-    await harness.reconcile();
-    await harness.reconcile();
+    await harness.reconcileTimes(2);
     expect(harness.condition("Stalled").message).toMatch(/^A retry is in progress .*ERROR 1064/);
     expect(harness.jobs()).toHaveLength(1);
   });

@@ -3,8 +3,7 @@
  */
 import { join } from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
-import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
-import { expectToMatchGoldenFile, buildSampleCluster } from "../../../test/kit/controller/fakes";
+import { expectToMatchGoldenFile } from "../../../test/kit/controller/fakes";
 import {
   SUCCESSFUL_BACKUP_RESULT,
   BackupTestHarness,
@@ -20,14 +19,10 @@ let harness: BackupTestHarness;
 beforeEach(() => {
   harness = new BackupTestHarness();
 });
-const create = async (spec: MySQLClusterSpec) => {
-  harness.kube.put(buildSampleCluster(spec));
-  await harness.reconcile();
-};
 const mark = () => harness.kube.find(VOLUME)?.metadata.annotations?.["porpoise.dev/restored"];
 
 test("restores a backup by store and path with a Job, and then creates the instances", async () => {
-  await create(FROM_STORE);
+  await harness.createCluster(FROM_STORE);
   expect(harness.listStatefulSetNames()).toEqual([]);
   expect(harness.cluster().status?.phase).toBe("Restoring");
   expect(harness.condition("Reconciling")).toMatchObject({ status: "True", reason: "Restoring" });
@@ -64,7 +59,7 @@ test("restores a backup by store and path with a Job, and then creates the insta
 test("passes a point-in-time target to the Job and reports the result in an event and the status", async () => {
   const to = { time: "2026-11-21T09:41:00Z" };
   const skipGtids = "3e11fa47-71ca-11e1-9e33-c80aa9429562:23";
-  await create({
+  await harness.createCluster({
     backup: SAMPLE_BACKUP_STORES,
     bootstrap: { restore: { store: "main", path: "5e0c", to, skipGtids } },
   });
@@ -95,7 +90,7 @@ test("passes a point-in-time target to the Job and reports the result in an even
   });
   // The status keeps the result even if the volume is deleted.
   harness.syncStatefulSets();
-  harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+  harness.simulateHealthyMembers();
   await harness.reconcile();
   harness.kube.objects.delete(VOLUME);
   await harness.reconcile();
@@ -113,7 +108,7 @@ test("never restores again once the cluster has had a primary, even if the volum
   harness.finishJob(JOB, SUCCESSFUL_BACKUP_RESULT);
   await harness.reconcile();
   harness.syncStatefulSets();
-  harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+  harness.simulateHealthyMembers();
   await harness.reconcile();
   harness.kube.objects.delete(VOLUME);
   await harness.reconcile();
@@ -122,7 +117,7 @@ test("never restores again once the cluster has had a primary, even if the volum
 });
 
 test("resumes a bootstrap restore after a controller restart", async () => {
-  await create(FROM_STORE);
+  await harness.createCluster(FROM_STORE);
   harness.startJobs();
   harness.restartController();
   await harness.reconcile();
@@ -135,7 +130,7 @@ test("resumes a bootstrap restore after a controller restart", async () => {
 
 describe("a failed bootstrap restore", () => {
   beforeEach(async () => {
-    await create(FROM_STORE);
+    await harness.createCluster(FROM_STORE);
     harness.startJobs();
     harness.finishJob(JOB, { error: "No backup at this path." }, 1);
     await harness.reconcile();
@@ -153,8 +148,7 @@ describe("a failed bootstrap restore", () => {
 
   test("is retried when the spec changes", async () => {
     harness.applySpec({ ...FROM_STORE, backup: { stores: [{ name: "main", gcs: { bucket: "right" } }] } });
-    await harness.reconcile();
-    await harness.reconcile();
+    await harness.reconcileTimes(2);
     expect(harness.getJobConfig(harness.jobs()[0])).toMatchObject({
       store: { kind: "gcs", bucket: "right" },
     });
@@ -167,12 +161,12 @@ describe("bootstrapping from a MySQLBackup", () => {
   const STATUS = { phase: "Succeeded", path: PATH, store: SAMPLE_BACKUP_STORES.stores?.[0] };
   const backup = (status: object, clusterNamespace?: string) => {
     harness.createBackup("nightly", { ...(clusterNamespace !== undefined && { clusterNamespace }) });
-    harness.kube.put({ ...harness.backup("nightly")!, status } as never);
+    harness.kube.putStatus(harness.backup("nightly")!, status);
   };
 
   test("uses the store and path in the backup's status", async () => {
     backup(STATUS);
-    await create(spec);
+    await harness.createCluster(spec);
     expect(harness.getJobConfig(harness.jobs()[0])).toMatchObject({
       path: PATH,
       store: { bucket: "shop-mysql" },
@@ -182,7 +176,7 @@ describe("bootstrapping from a MySQLBackup", () => {
 
   test("reports the backup's name and time", async () => {
     backup(STATUS);
-    await create(spec);
+    await harness.createCluster(spec);
     harness.startJobs();
     harness.finishJob(JOB, { ...SUCCESSFUL_BACKUP_RESULT, path: PATH });
     await harness.reconcile();
@@ -203,8 +197,8 @@ describe("bootstrapping from a MySQLBackup", () => {
     backup(STATUS);
     const spec = { cluster: "shop", name: "api" };
     const metadata = { name: "shop-api", namespace: "retail", labels: { "porpoise.dev/cluster": "shop" } };
-    harness.kube.put({ apiVersion: "porpoise.dev/v1", kind: "MySQLUser", metadata, spec } as never);
-    await create({ bootstrap: { restore: { backup: "nightly" } } });
+    harness.kube.put({ apiVersion: "porpoise.dev/v1", kind: "MySQLUser", metadata, spec });
+    await harness.createCluster({ bootstrap: { restore: { backup: "nightly" } } });
     harness.startJobs();
     harness.finishJob(JOB, {
       ...SUCCESSFUL_BACKUP_RESULT,
@@ -223,15 +217,15 @@ describe("bootstrapping from a MySQLBackup", () => {
     backup({ ...STATUS, endTime: "2026-11-21T02:35:00Z" });
     harness.createBackup("newest");
     const status = { phase: "Succeeded", path: "77aa/base/x", endTime: "2026-11-30T02:35:00Z" };
-    harness.kube.put({ ...harness.backup("newest")!, status } as never);
-    await create(spec);
+    harness.kube.putStatus(harness.backup("newest")!, status);
+    await harness.createCluster(spec);
     expect(harness.events("BackupPassedOver")).toEqual([
       "shop is being restored from backup nightly from 2026-11-21T02:35:00Z, but a newer backup exists: newest from 2026-11-30T02:35:00Z. To use it, delete shop and its volumes, then recreate the cluster with that backup in spec.bootstrap.restore.",
     ]);
   });
 
   test("waits until the backup exists and has succeeded", async () => {
-    await create(spec);
+    await harness.createCluster(spec);
     expect(harness.condition("Reconciling").message).toBe(
       "Waiting for MySQLBackup nightly, which does not exist.",
     );
@@ -251,17 +245,16 @@ describe("bootstrapping from a MySQLBackup", () => {
     ],
   ])("rejects a backup %s", async (_, status, namespace, expectedMessage) => {
     backup(status, namespace);
-    await create(spec);
+    await harness.createCluster(spec);
     expect(harness.condition("Stalled").message).toMatch(expectedMessage);
     expect(harness.jobs()).toEqual([]);
   });
 });
 
 test("creates no instance when spec.bootstrap.restore is removed during the restore", async () => {
-  await create(FROM_STORE);
+  await harness.createCluster(FROM_STORE);
   harness.startJobs();
-  harness.applySpec({ backup: SAMPLE_BACKUP_STORES });
-  await harness.reconcile();
+  await harness.reconcileSpec({ backup: SAMPLE_BACKUP_STORES });
   expect(harness.listStatefulSetNames()).toEqual([]);
   expect(harness.condition("Stalled").message).toMatch(
     /^Volume data-shop-0-0 contains an incomplete restore, .* Add the field again/,
@@ -269,12 +262,8 @@ test("creates no instance when spec.bootstrap.restore is removed during the rest
 });
 
 test("does not restore over an existing volume", async () => {
-  harness.kube.put({
-    apiVersion: "v1",
-    kind: "PersistentVolumeClaim",
-    metadata: { name: "data-shop-0-0", namespace: "retail" },
-  });
-  await create(FROM_STORE);
+  harness.kube.putAt("PersistentVolumeClaim retail/data-shop-0-0");
+  await harness.createCluster(FROM_STORE);
   expect(harness.condition("Stalled").message).toMatch(/^Volume data-shop-0-0 already exists/);
   expect([harness.jobs(), harness.listStatefulSetNames()]).toEqual([[], []]);
 });

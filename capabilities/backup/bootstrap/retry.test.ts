@@ -2,7 +2,6 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import type { KubeObject } from "../../../lib/kube/objects";
-import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 import {
   SUCCESSFUL_BACKUP_RESULT,
   BackupTestHarness,
@@ -29,8 +28,7 @@ beforeEach(() => {
 });
 
 async function create(spec: MySQLClusterSpec): Promise<void> {
-  harness.kube.put(buildSampleCluster(spec, { creationTimestamp: new Date(harness.nowMs).toISOString() }));
-  await harness.reconcile();
+  await harness.createCluster(spec, { creationTimestamp: new Date(harness.nowMs).toISOString() });
 }
 
 async function endJob(answer: object): Promise<void> {
@@ -56,12 +54,11 @@ describe.each([
       storage: { ...base.storage, storageClass },
     });
     await create(onClass(spec, "typo"));
-    harness.kube.put({ ...harness.kube.find(VOLUME), status: { phase: "Pending" } } as KubeObject);
+    harness.kube.putStatus(harness.kube.find(VOLUME), { phase: "Pending" });
     await harness.reconcile();
     expect(harness.listDeleteCalls("Job")).toEqual([]);
     harness.applySpec(onClass(spec, "fast"));
-    await harness.reconcile();
-    await harness.reconcile();
+    await harness.reconcileTimes(2);
     expect(harness.kube.find(VOLUME)).toMatchObject({ spec: { storageClassName: "fast" } });
     expect(harness.jobs()).toHaveLength(1);
   });
@@ -104,8 +101,7 @@ test("does not keep reporting a wait that has ended", async () => {
   harness.nowMs += 61_000;
   await harness.reconcile();
   expect(harness.condition("Stalled").reason).toBe("RestoreFailed");
-  harness.applySpec(FROM_STORE);
-  await harness.reconcile();
+  await harness.reconcileSpec(FROM_STORE);
   expect(harness.condition("Stalled").status).toBe("False");
 });
 
@@ -115,10 +111,7 @@ test("retries a snapshot on a new volume when the used one is slow to be deleted
   await endJob({ error: "The disk is full." });
   expect(harness.kube.find(VOLUME)).toBeUndefined();
   // Kubernetes keeps a deleted claim until the pod of the failed Job is gone.
-  harness.kube.put({
-    ...used,
-    metadata: { ...used.metadata, deletionTimestamp: new Date(harness.nowMs).toISOString() },
-  });
+  harness.kube.update(used, { metadata: { deletionTimestamp: new Date(harness.nowMs).toISOString() } });
   deleteJob();
   await harness.reconcile();
   harness.kube.objects.delete(VOLUME);

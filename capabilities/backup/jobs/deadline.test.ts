@@ -14,10 +14,7 @@ const getJob = () => harness.jobs()[0];
 const getDeadlineHours = (): number => Math.round(getJob().spec!.activeDeadlineSeconds! / 3_600);
 
 async function startJob(): Promise<void> {
-  await harness.reconcile();
-  await harness.reconcile();
-  const creationTimestamp = new Date(harness.nowMs).toISOString();
-  harness.kube.put({ ...getJob(), metadata: { ...getJob().metadata, creationTimestamp } });
+  await harness.reconcileTimes(2);
   harness.startJobs();
 }
 

@@ -1,6 +1,5 @@
 /** An error of a backup or of the archive stays visible until what failed has succeeded. */
 import { beforeEach, expect, test } from "vitest";
-import type { KubeObject } from "../../../lib/kube/objects";
 import { ArchiveTestHarness } from "../../../test/kit/controller/archiveHarness";
 import { SUCCESSFUL_BACKUP_RESULT, SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
 
@@ -11,10 +10,7 @@ beforeEach(async () => {
   await harness.reconcile();
   harness.startPod();
   harness.createBackup("first");
-  harness.kube.put({
-    ...harness.backup("first")!,
-    status: { phase: "Succeeded", endTime: now() },
-  } as KubeObject);
+  harness.kube.putStatus(harness.backup("first")!, { phase: "Succeeded", endTime: now() });
   await harness.sweep();
   await harness.reconcile();
 });

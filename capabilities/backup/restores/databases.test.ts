@@ -16,16 +16,13 @@ beforeEach(async () => {
   await harness.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
 });
 
-const reconcileTimes = async (count: number): Promise<void> => {
-  for (let i = 0; i < count; i++) await harness.reconcile();
-};
 const users = (): KubeObject[] => harness.kube.all("MySQLUser");
 const jobs = (): string[] => harness.jobs().map(({ metadata }) => metadata.name);
 
 /** Simulates the MySQLUser controller. */
 async function markUsersReady(): Promise<void> {
   const conditions = [{ type: "Ready", status: "True", reason: HEALTHY_REASON, message: "It is in MySQL." }];
-  for (const user of users()) harness.kube.put({ ...user, status: { conditions } } as KubeObject);
+  for (const user of users()) harness.kube.putStatus(user, { conditions });
   await harness.reconcile();
 }
 
@@ -39,7 +36,7 @@ async function finishJob(answer: object, exitCode = 0): Promise<void> {
 /** Advances a restore until the databases are loaded and about to be swapped in. */
 async function loadDatabases(): Promise<void> {
   harness.createRestore("back", { databases: ["shop", "orders"] });
-  await reconcileTimes(2);
+  await harness.reconcileTimes(2);
   await markUsersReady();
   await finishJob(SUCCESSFUL_BACKUP_RESULT);
   await harness.reconcile();
@@ -52,7 +49,7 @@ async function loadAndSwap(): Promise<void> {
 
 test("loads the databases alongside the current ones with a Job that has its own MySQL account", async () => {
   harness.createRestore("back", { databases: ["shop", "orders"], to: { latest: true }, skipGtids: "a:1" });
-  await reconcileTimes(2);
+  await harness.reconcileTimes(2);
   expect(harness.describeRestore("back")).toBe(
     "Preparing: Waiting for MySQLUser back-00000001 to become ready.",
   );
@@ -77,7 +74,7 @@ test("swaps the databases, removes the account and awaits the conclusion", async
     /^AwaitingConclusion: Restored databases shop, orders as of \S+\. .*in porpoise_former_00000001_shop, porpoise_former_00000001_orders; .* MySQL could not recreate: view shop.odd: no such table.$/,
   );
   expect([users(), jobs(), harness.isClosed(), harness.listAgentRequests]).toEqual([[], [], false, []]);
-  await reconcileTimes(2);
+  await harness.reconcileTimes(2);
   expect(jobs()).toEqual([]);
 });
 
@@ -110,7 +107,7 @@ test.each([
 ])("restores tables into %s without closing the cluster, and reverts", async (into, awaiting, reverted) => {
   const tables = ["orders", "items"].map((name) => ({ database: "app", name }));
   harness.createRestore("back", { tables, ...(into !== undefined && { into }) });
-  await reconcileTimes(2);
+  await harness.reconcileTimes(2);
   await markUsersReady();
   expect(harness.jobs().map((job) => harness.getJobConfig(job))).toMatchObject([
     { databases: [], selection: { tables, ...(into !== undefined && { into }) } },
@@ -132,7 +129,7 @@ test.each([
 
 test("reports why a database restore failed and leaves nothing behind", async () => {
   harness.createRestore("back", { databases: ["sales"] });
-  await reconcileTimes(2);
+  await harness.reconcileTimes(2);
   await markUsersReady();
   await finishJob({ error: "there is no database sales; there are: shop" }, 1);
   await harness.reconcile();
@@ -154,7 +151,7 @@ test("retries the swap when tables are busy", async () => {
     /^Preparing: Waiting for a retry after this error: shop cannot be exchanged: connection 7/,
   );
   harness.nowMs += 61_000;
-  await reconcileTimes(2);
+  await harness.reconcileTimes(2);
   expect(jobs()).toEqual(["take-back-00000001"]);
 });
 
@@ -171,11 +168,11 @@ test("drops the loaded data if deleted before the swap, and reports where the pr
   expect([harness.getRestore("back")?.metadata.finalizers ?? [], users()]).toEqual([[], []]);
 
   harness.createRestore("later", { databases: ["shop"] });
-  await reconcileTimes(2);
+  await harness.reconcileTimes(2);
   await markUsersReady();
   harness.startJobs();
   harness.finishJob("later-00000002", SUCCESSFUL_BACKUP_RESULT);
-  await reconcileTimes(2);
+  await harness.reconcileTimes(2);
   harness.startJobs();
   harness.finishJob("take-later-00000002", { refused: [] });
   await harness.reconcile();

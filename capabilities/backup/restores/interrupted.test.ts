@@ -11,7 +11,6 @@ import type { KubeObject, KubeObjectRef } from "../../../lib/kube/objects";
 import { SUCCESSFUL_BACKUP_RESULT, SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
 import { RestoreTestHarness } from "../../../test/kit/controller/restoreHarness";
 import { buildSampleCluster } from "../../../test/kit/controller/fakes";
-import { SAMPLE_VOTER_NAMES } from "../../../test/kit/controller/clusterHarness";
 import { reconcileCluster } from "../../core/loop/reconcile";
 import { VOLUME_SNAPSHOT_TYPE } from "../jobs/snapshots";
 import { sampleVariants } from "../../../test/kit/variants";
@@ -47,8 +46,7 @@ class InterruptedRestores extends RestoreTestHarness {
       await this.reconcile().catch((error: Error) => expect(error.message).toContain("injected"));
       if (isDone()) return;
       const conditions = [{ type: "Ready", status: "True", reason: HEALTHY_REASON, message: "" }];
-      for (const user of this.kube.all("MySQLUser"))
-        this.kube.put({ ...user, status: { conditions } } as KubeObject);
+      for (const user of this.kube.all("MySQLUser")) this.kube.putStatus(user, { conditions });
       this.startJobs();
       for (const { metadata } of this.jobs()) this.finishJob(metadata.name, this.nextJobResult);
       playAgents?.();
@@ -84,7 +82,7 @@ const newCluster: Scenario = async (harness, arm) => {
         expect(harness.listStatefulSetNames(), "no instance starts before its data is restored").toEqual([]);
       hasJobEnded ||= harness.jobs().length > 0;
       harness.syncStatefulSets();
-      if (harness.listStatefulSetNames().length > 0) harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+      if (harness.listStatefulSetNames().length > 0) harness.simulateHealthyMembers();
     },
   );
   expect(harness.cluster().status?.restored?.accounts).toEqual(["joe@%"]);
@@ -126,10 +124,7 @@ const fromSnapshot: Scenario = async (harness, arm) => {
 const fromClone: Scenario = async (harness, arm) => {
   harness.kube.put(buildSampleCluster({ instances: 1 }, { name: "donor", uid: "donor" }));
   await reconcileCluster(harness.dependencies, "retail/donor");
-  harness.kube.put({
-    ...harness.kube.find("MySQLCluster retail/donor"),
-    status: { primary: "donor-0" },
-  } as never);
+  harness.kube.putStatus(harness.kube.find("MySQLCluster retail/donor"), { primary: "donor-0" });
   harness.canFail = isOfRestore;
   const spec = { bootstrap: { clone: { cluster: "donor" } } };
   expect(await fillAfterFailedJob(harness, spec, arm)).toBe("cluster retail/donor");

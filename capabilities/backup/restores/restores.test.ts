@@ -14,14 +14,10 @@ beforeEach(async () => {
   await harness.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
 });
 
-const reconcileTimes = async (count: number): Promise<void> => {
-  for (let i = 0; i < count; i++) await harness.reconcile();
-};
-
 /** Advances a restore until its data is prepared on shop-1. */
 async function prepareRestore(): Promise<void> {
   harness.createRestore("back");
-  await reconcileTimes(2);
+  await harness.reconcileTimes(2);
   harness.startJobs();
   harness.finishJob(harness.getRestoreJobName("back"), SUCCESSFUL_BACKUP_RESULT);
   await harness.reconcile();
@@ -31,11 +27,11 @@ async function prepareRestore(): Promise<void> {
 async function prepareAndSwap(): Promise<void> {
   await prepareRestore();
   harness.openMembers("shop-1");
-  await reconcileTimes(2);
+  await harness.reconcileTimes(2);
   harness.closeMembers();
   await harness.reconcile();
   harness.completeDataSwap("shop-1");
-  await reconcileTimes(2); // The first reconcile adopts the new cluster ID.
+  await harness.reconcileTimes(2); // The first reconcile adopts the new cluster ID.
   harness.openMembers("shop-1");
   await harness.reconcile();
 }
@@ -65,7 +61,7 @@ describe("preparing an in-place restore", () => {
 
   test("reports a failure and leaves nothing behind", async () => {
     harness.createRestore("back");
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     harness.startJobs();
     harness.finishJob(
       harness.getRestoreJobName("back"),
@@ -84,17 +80,16 @@ describe("preparing an in-place restore", () => {
     harness.createRestore("refused");
     harness.restoreValidator = () => [];
     harness.createRestore("back", { store: undefined, path: undefined, backup: "nightly" });
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     expect(harness.describeRestore("back")).toMatch(/Waiting for/);
   });
 
   test("runs one restore at a time, and waits while the cluster is stopped", async () => {
     harness.createRestore("back");
     harness.createRestore("later");
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     expect(harness.describeRestore("later")).toBe("Pending: Waiting for MySQLRestore back to be concluded.");
-    harness.applySpec({ backup: SAMPLE_BACKUP_STORES, stopped: true });
-    await harness.reconcile();
+    await harness.reconcileSpec({ backup: SAMPLE_BACKUP_STORES, stopped: true });
     expect(harness.describeRestore("back")).toBe("Preparing: Waiting for cluster shop to be started.");
   });
 
@@ -114,11 +109,8 @@ describe("preparing an in-place restore", () => {
 
   test("names the origin of a backup from another cluster", async () => {
     const store = SAMPLE_BACKUP_STORES.stores?.[0];
-    harness.kube.put({
-      apiVersion: "porpoise.dev/v1",
-      kind: "MySQLBackup",
+    harness.kube.putAt("MySQLBackup retail/before", {
       spec: { cluster: "again" },
-      metadata: { name: "before", namespace: "retail" },
       status: { phase: "Succeeded", path: "5e0c/base/x", store },
     });
     harness.createRestore("back", { store: undefined, path: undefined, backup: "before" });
@@ -131,7 +123,7 @@ describe("preparing an in-place restore", () => {
   test("skips instances that hold pre-restore data from an earlier restore", async () => {
     for (const name of ["shop-1", "shop-2"]) {
       const disk = { freeBytes: 1, totalBytes: 2, formerBytes: 5 };
-      harness.agents.members.set(name, { ...harness.agents.members.get(name)!, disk });
+      harness.agents.updateMember(name, { disk });
     }
     harness.createRestore("back");
     await harness.reconcile();
@@ -145,7 +137,7 @@ describe("swapping in restored data", () => {
     await harness.reconcile();
     expect([harness.listAgentRequests, harness.isClosed()]).toEqual([["transfer shop-0"], false]);
     harness.openMembers("shop-1");
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     expect([harness.describeRestore("back"), harness.isClosed()]).toEqual([
       "Swapping: Waiting for shop-0, shop-1, shop-2 to stop serving for the data swap.",
       true,
@@ -200,7 +192,7 @@ describe("swapping in restored data", () => {
     harness.openMembers("shop-1");
     const { closed: _closed, ...old } = harness.agents.members.get("shop-2")!;
     harness.agents.members.set("shop-2", old);
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     expect([harness.isClosed(), harness.describeRestore("back")]).toEqual([
       false,
       "Preparing: Waiting for shop-2 to be upgraded to the current agent version.",
@@ -210,7 +202,7 @@ describe("swapping in restored data", () => {
   test("starts no operation during the swap", async () => {
     await prepareRestore();
     harness.openMembers("shop-1");
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     harness.createOperation("restart", { type: "restart" });
     await harness.reconcile();
     expect(harness.getOperationMessage("restart")).toBe(
@@ -221,7 +213,7 @@ describe("swapping in restored data", () => {
   test("reopens the cluster and retries later when a member does not close in time", async () => {
     await prepareRestore();
     harness.openMembers("shop-1");
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     harness.nowMs += 40_000;
     await harness.reconcile();
     expect(harness.describeRestore("back")).toMatch(
@@ -233,14 +225,14 @@ describe("swapping in restored data", () => {
       "Preparing: Waiting for one minute before retrying the data swap.",
     ]);
     harness.nowMs += 60_000;
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     expect(harness.isClosed()).toBe(true);
   });
 
   test("reopens the cluster after a rejected swap request, but not after an unanswered one", async () => {
     await prepareRestore();
     harness.openMembers("shop-1");
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     harness.closeMembers();
     harness.agents.restoreResponse = { refusal: "shop-1 did not lead last: it may lack commits" };
     await harness.reconcile();
@@ -249,7 +241,7 @@ describe("swapping in restored data", () => {
     );
     harness.openMembers("shop-1");
     harness.nowMs += 60_000;
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     harness.closeMembers();
     harness.agents.restoreResponse = { done: false };
     await harness.reconcile();
@@ -261,14 +253,14 @@ describe("swapping in restored data", () => {
       expect.stringMatching(/Waiting for shop-1 to respond/),
     ]);
     harness.changeRestore("back", {}, "2026-11-21T14:00:00Z"); // The user knows that the volume is lost.
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     expect([harness.getRestore("back"), harness.isClosed()]).toEqual([undefined, false]);
   });
 
   test("repeats the swap request when the response is lost", async () => {
     await prepareRestore();
     harness.openMembers("shop-1");
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     harness.closeMembers();
     harness.agents.restoreResponse = undefined;
     await harness.reconcile();
@@ -286,7 +278,7 @@ describe("swapping in restored data", () => {
   test("reverts when the member does not start serving the restored data", async () => {
     await prepareRestore();
     harness.openMembers("shop-1");
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     harness.closeMembers();
     harness.agents.restoreResponse = { done: false };
     await harness.reconcile();
@@ -295,11 +287,11 @@ describe("swapping in restored data", () => {
     expect(harness.describeRestore("back")).toMatch(/Waiting for shop-1 to start serving/);
     expect(harness.condition("Stalled").status).toBe("False");
     harness.nowMs += 600_000;
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     expect(harness.listAgentRequests.at(-1)).toBe("swap former of shop-1");
     harness.completeDataSwap("shop-1");
     harness.agents.restoreResponse = { done: true };
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     expect(harness.describeRestore("back")).toMatch(
       /^Failed: shop-1 did not start serving .* The cluster is serving the pre-restore data again\.$/,
     );
@@ -328,7 +320,7 @@ describe("concluding an in-place restore", () => {
   test("revert swaps the pre-restore data back in", async () => {
     await prepareAndSwap();
     harness.changeRestore("back", { conclude: "revert" });
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     expect([harness.getRestore("back").status?.phase, harness.isClosed()]).toEqual(["Swapping", true]);
     harness.closeMembers();
     harness.agents.restoreResponse = { done: false };
@@ -336,7 +328,7 @@ describe("concluding an in-place restore", () => {
     expect(harness.listAgentRequests.at(-1)).toBe("swap former of shop-1");
     harness.completeDataSwap("shop-1");
     harness.agents.restoreResponse = { done: true };
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     expect(harness.describeRestore("back")).toBe(
       "Reverted: The cluster is serving the pre-restore data again.",
     );
@@ -364,7 +356,7 @@ test("emits no warning about accounts when the agent preserves them", async () =
 
 test("deleting a restore during preparation removes its Job, its data and its finalizer", async () => {
   harness.createRestore("back");
-  await reconcileTimes(2);
+  await harness.reconcileTimes(2);
   harness.changeRestore("back", {}, "2026-11-21T13:00:00Z");
   await harness.reconcile();
   expect([harness.jobs(), harness.listAgentRequests]).toEqual([[], ["discard prepared of shop-1"]]);

@@ -79,10 +79,10 @@ const BLOCKERS: readonly (readonly [string, KubernetesReport, RegExp])[] = [
 function simulateKubernetes({ objectKind, reason, message, status = {} }: KubernetesReport): void {
   const [job] = harness.jobs();
   if (!job) throw new Error("there is no Job");
-  harness.kube.put({ ...job, metadata: { ...job.metadata, uid: "job-1" } });
+  harness.kube.update(job, { metadata: { uid: "job-1" } });
   if (objectKind === "Pod") harness.startJobs({ phase: "Pending", ...status });
   const pod = harness.findJobPod(job.metadata.name);
-  if (pod) harness.kube.put({ ...pod, metadata: { ...pod.metadata, uid: "pod-1" } });
+  if (pod) harness.kube.update(pod, { metadata: { uid: "pod-1" } });
   const lastTimestamp = new Date(harness.nowMs).toISOString();
   const involvedObject = { uid: objectKind === "Pod" ? "pod-1" : "job-1" };
   const event = {
@@ -115,8 +115,7 @@ describe("a MySQLRestore", () => {
 
   test.each(BLOCKERS)("reports %s", async (_, report, expected) => {
     harness.createRestore("back");
-    await harness.reconcile();
-    await harness.reconcile();
+    await harness.reconcileTimes(2);
     simulateKubernetes(report);
     harness.nowMs += 10_000;
     await harness.reconcile();
@@ -147,8 +146,7 @@ describe("a MySQLRestore", () => {
   test("reports a rejected Job", async () => {
     refusesJobs();
     harness.createRestore("back");
-    await harness.reconcile();
-    await harness.reconcile();
+    await harness.reconcileTimes(2);
     const expected = /^Waiting for Kubernetes to accept the Job: .*exceeded quota: jobs\.$/;
     expect(conditionMessages("back")).toEqual([
       expect.stringMatching(expected),
@@ -176,8 +174,7 @@ describe("a MySQLRestore", () => {
     };
     bindClaim("backups", "node-1");
     harness.createRestore("back", { store: "disk" });
-    await harness.reconcile();
-    await harness.reconcile();
+    await harness.reconcileTimes(2);
     bindClaim(`data-${harness.getRestore("back").status?.instance}-0`, "node-2");
     const message =
       "0/3 nodes are available: 1 node(s) had untolerated taint(s), 2 node(s) had volume node affinity conflict.";
@@ -200,7 +197,7 @@ describe("a new cluster", () => {
   const create = async (spec: MySQLClusterSpec): Promise<void> => {
     const cluster = buildSampleCluster(spec);
     const creationTimestamp = new Date(harness.nowMs).toISOString();
-    harness.kube.put({ ...cluster, metadata: { ...cluster.metadata, creationTimestamp } });
+    harness.kube.update(cluster, { metadata: { creationTimestamp } });
     harness.kube.put({ ...schema, metadata: { name: "schema", namespace: "retail" } });
     await harness.reconcile();
   };
@@ -255,7 +252,7 @@ describe("a new cluster", () => {
 
   test("is not stalled while its backup is still running", async () => {
     harness.createBackup("nightly");
-    harness.kube.put({ ...harness.backup("nightly")!, status: { phase: "Running" } } as never);
+    harness.kube.putStatus(harness.backup("nightly")!, { phase: "Running" });
     await create({ bootstrap: { restore: { backup: "nightly" } } });
     harness.nowMs += 61_000;
     await harness.reconcile();

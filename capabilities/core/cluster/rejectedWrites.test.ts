@@ -8,7 +8,6 @@ import { FakeKube, buildSampleCluster } from "../../../test/kit/controller/fakes
 import {
   ClusterTestHarness,
   createFakeControllerDependencies,
-  SAMPLE_VOTER_NAMES,
 } from "../../../test/kit/controller/clusterHarness";
 import { KubeError, type KubeClient } from "../../../lib/kube/port";
 import type { KubeObject, KubeObjectRef } from "../../../lib/kube/objects";
@@ -87,7 +86,7 @@ describe.each(sampleVariants(cases, 3))("$kind rejected by $name", ({ kind, why:
     // Every owned object is changed or has been deleted, and the pool is removed.
     harness.kube.objects.delete("Secret retail/shop-app");
     harness.applySpec({ networkPolicy: {}, inheritedMetadata: { labels: { team: "retail" } } });
-    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    harness.simulateHealthyMembers();
     await harness.reconcileTimes(4);
     const created = harness.kube
       .all("PodDisruptionBudget")

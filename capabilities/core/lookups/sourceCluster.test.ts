@@ -46,12 +46,7 @@ test.each([
 ])("a remote source whose Secret has the key %s is read as %s", async (key, username) => {
   const { kube } = new ClusterTestHarness();
   const data = { username: btoa("porpoise_repl"), [key]: btoa("secret"), "ca.crt": btoa("CA") };
-  kube.put({
-    apiVersion: "v1",
-    kind: "Secret",
-    metadata: { name: "east", namespace: "retail" },
-    data,
-  } as Secret);
+  kube.putAt("Secret retail/east", { data });
   const cluster = buildSampleCluster({
     replicaOf: { clusterId: "id", secretName: "east", endpoints: [{ host: "db" }] },
   });

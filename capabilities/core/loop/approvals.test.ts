@@ -23,7 +23,7 @@ const signed = (approval: AccessApproval, holder = buildSampleCluster(), key = a
 
 function record(cluster: MySQLCluster, status = cluster.status): Promise<MySQLCluster> {
   const { namespace, name } = cluster.metadata;
-  kube.put({ ...cluster, status } as MySQLCluster);
+  kube.putStatus(cluster, status);
   return recordAccessApprovals(
     { kube, approvalKey },
     kube.find<MySQLCluster>(`MySQLCluster ${namespace}/${name}`)!,

@@ -9,7 +9,7 @@ import { buildSampleCluster, FakeKube } from "../../../test/kit/controller/fakes
 import type { MySQLCluster, MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import { ArchiveTestHarness } from "../../../test/kit/controller/archiveHarness";
 import { SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
-import { ClusterTestHarness, SAMPLE_VOTER_NAMES } from "../../../test/kit/controller/clusterHarness";
+import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
 import type { KubeListPage, KubeListQuery, KubeWatchSource, KubeWatchEvent } from "../../../lib/kube/port";
 import { buildClusterLabels } from "../../../api/kinds/labels";
 import { resourceNames } from "../../../api/kinds/names";
@@ -167,8 +167,7 @@ test("reads from the API server before any write", async () => {
 test("updates the status when an agent's report no longer matches the cache", async () => {
   const { harness, run, cache } = await createIdleCluster();
   // The primary steps down, while the stored status still says Ready.
-  const before = harness.agents.members.get("shop-0")!;
-  harness.agents.members.set("shop-0", { ...before, role: "replica" });
+  harness.agents.updateMember("shop-0", { role: "replica" });
   const requests = await run();
   expect(requests).toContain("patchStatus");
   expect(harness.cluster().status?.phase).not.toBe("Ready");
@@ -203,7 +202,7 @@ test("creates a cluster within its budget of API requests, and makes none for th
   const objects = await countRequests();
   harness.syncStatefulSets();
   const pods = await countRequests();
-  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  harness.simulateHealthyMembers();
   const primary = await countRequests();
   expect(harness.cluster().status?.phase).toBe("Ready");
   // The budget until Ready is 65, of which admission uses four.
@@ -219,7 +218,7 @@ test.each([
 ])("reads from the API server just after a write if $lag", async ({ isDelivered }) => {
   const { harness, resting: idleRunner, watched, run, cache } = await createIdleCluster();
   const cluster = harness.cluster();
-  harness.kube.put({ ...cluster, status: { ...cluster.status, image: "outdated" } } as MySQLCluster);
+  harness.kube.update(cluster, { status: { image: "outdated" } });
   // This bypass covers only the next reconcile.
   idleRunner.verify(harness.kube.all("MySQLCluster"), harness.nowMs + 25_050);
   expect(await run()).toContain("patchStatus");

@@ -6,7 +6,7 @@ import { beforeEach, expect, test } from "vitest";
 import { KubeObjectApplier } from "../../../lib/kube/apply";
 import { describeObjectRef, toObjectRef, type KubeObject, type StatefulSet } from "../../../lib/kube/objects";
 import { FakeKube } from "../../../test/kit/controller/fakes";
-import { ClusterTestHarness, SAMPLE_VOTER_NAMES } from "../../../test/kit/controller/clusterHarness";
+import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
 
 /** Rewrites the images and adds a container, a label and a changing annotation on every StatefulSet write. */
 class MutatingKube extends FakeKube {
@@ -80,7 +80,7 @@ test("neither reapplies nor restarts anything that a webhook has mutated", async
 
 test("restarts each pod once for a spec change despite a mutating webhook", async () => {
   harness.applySpec({ pod: { labels: { team: "retail" } } });
-  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  harness.simulateHealthyMembers();
   kube.calls.length = 0;
   for (let i = 0; i < 12; i += 1) {
     await harness.reconcile();
@@ -95,6 +95,6 @@ test("restarts each pod once for a spec change despite a mutating webhook", asyn
 
 test("reverts a manual change despite a mutating webhook", async () => {
   const set = kube.find<StatefulSet>("StatefulSet retail/shop-1")!;
-  kube.put({ ...set, spec: { ...set.spec!, serviceName: "another" } });
+  kube.update(set, { spec: { serviceName: "another" } });
   expect(await reconcileWhileIdle()).toEqual(["apply StatefulSet retail/shop-1"]);
 });

@@ -195,7 +195,7 @@ test("writes nothing for an idle cluster, and reapplies only an object that has 
   await reconcileCluster(dependencies, KEY);
   expect(kube.calls).toEqual([]);
   const { metadata } = kube.find("Service retail/shop")!;
-  kube.put({ apiVersion: "v1", kind: "Service", metadata, spec: { type: "ClusterIP" } } as never);
+  kube.put({ apiVersion: "v1", kind: "Service", metadata, spec: { type: "ClusterIP" } });
   nowMs += 30_000;
   await reconcileCluster(dependencies, KEY);
   expect(kube.calls.filter((call) => call.startsWith("apply"))).toEqual(["apply Service retail/shop"]);
@@ -351,7 +351,7 @@ test.each([
     }
     const stored = cluster()!;
     const deletionTimestamp = new Date(nowMs).toISOString();
-    kube.put({ ...stored, metadata: { ...stored.metadata, deletionTimestamp } });
+    kube.update(stored, { metadata: { deletionTimestamp } });
 
     expect(await reconcileCluster(dependencies, KEY)).toEqual({ requeueAfterMs: 1_000 });
     expect(cluster()?.status?.phase).toBe("Deleting");
@@ -369,7 +369,7 @@ test.each([
 test("completes a deletion despite a pod on a lost node", async () => {
   await ready();
   const stored = cluster()!;
-  kube.put({ ...stored, metadata: { ...stored.metadata, deletionTimestamp: new Date(nowMs).toISOString() } });
+  kube.update(stored, { metadata: { deletionTimestamp: new Date(nowMs).toISOString() } });
   await reconcileCluster(dependencies, KEY);
   expect(cluster()).toBeDefined();
   nowMs += 181_000;

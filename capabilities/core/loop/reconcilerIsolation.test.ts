@@ -102,10 +102,9 @@ describe("a deletion by an additional reconciler", () => {
       reconcilers: [...all.slice(0, -2), last, ...all.slice(-2)],
     };
     await harness.createReadyCluster();
-    harness.applySpec({ pod: { annotations: { a: "b" } } });
-    await harness.reconcile();
+    await harness.reconcileSpec({ pod: { annotations: { a: "b" } } });
     harness.syncStatefulSets();
-    harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+    harness.simulateHealthyMembers();
     await harness.reconcile();
     expect(harness.listDeleteCalls("Pod")).toEqual(["delete Pod retail/shop-2-0"]);
   });

@@ -31,8 +31,7 @@ describe("a stop operation", () => {
 
   async function exportFinishedStop() {
     const harness = await createStop();
-    await harness.reconcile();
-    await harness.reconcile();
+    await harness.reconcileTimes(2);
     for (const name of harness.agents.members.keys()) harness.kube.objects.delete(`Pod retail/${name}-0`);
     harness.agents.members.clear();
     await harness.reconcile();
@@ -94,7 +93,7 @@ describe("a re-created backup", () => {
     harness.createBackup("nightly", { deletionPolicy: "delete" });
     const store = SAMPLE_BACKUP_STORES.stores?.[0];
     const status = { phase: "Succeeded", path, store, endTime: "2026-11-21T11:00:00Z" };
-    harness.kube.put({ ...harness.backup("nightly")!, status } as KubeObject);
+    harness.kube.putStatus(harness.backup("nightly")!, status);
     await harness.sweep();
     harness.kube.put(recreate(harness.backup("nightly")!));
     await harness.sweep();
@@ -110,18 +109,14 @@ describe("a re-created backup", () => {
     await harness.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
     harness.kube.put(source.backup("nightly")!);
     harness.createRestore("undo", { backup: "nightly" });
-    await harness.reconcile();
-    await harness.reconcile();
+    await harness.reconcileTimes(2);
     expect(harness.getJobConfig(harness.jobs()[0])).toMatchObject({ path, store: { bucket: "shop-mysql" } });
   });
 
   test("never deletes the data, which the original object may still own", async () => {
     const harness = await recreateBackup();
     const backup = harness.backup("nightly")!;
-    harness.kube.put({
-      ...backup,
-      metadata: { ...backup.metadata, deletionTimestamp: "2026-11-21T12:00:00Z" },
-    });
+    harness.kube.update(backup, { metadata: { deletionTimestamp: "2026-11-21T12:00:00Z" } });
     await harness.sweep();
     expect([harness.backup("nightly"), harness.jobs()]).toEqual([undefined, []]);
   });

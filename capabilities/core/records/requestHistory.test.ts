@@ -1,6 +1,5 @@
 /** Tests operations, backups and restores that return from Git with only a name and a spec. */
 import { describe, expect, test } from "vitest";
-import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { PorpoiseResource } from "../../../api/kinds/object";
 import { buildHistoryPatch, type RequestHistory } from "../../../api/wire/requestHistory";
 import type { KubeObject } from "../../../lib/kube/objects";
@@ -110,7 +109,7 @@ test.each([
     harness.createBackup("before", { deletionPolicy });
     const manifest = withMetadata(harness.backup("before")!, FLUX);
     const status = { phase: "Succeeded", path: "5e0c/base/x", store: SAMPLE_BACKUP_STORES.stores?.[0] };
-    harness.kube.put({ ...manifest, status } as MySQLBackup);
+    harness.kube.putStatus(manifest, status);
     await harness.sweep();
     harness.kube.put(withMetadata(harness.backup("before")!, { deletionTimestamp: "2026-11-21T12:00:00Z" }));
     await harness.sweep();

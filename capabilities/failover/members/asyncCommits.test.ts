@@ -17,8 +17,7 @@ test.each([
   async (topology, lossy, reason, message) => {
     const harness = new ClusterTestHarness();
     await harness.createReadyCluster({ topology, ...(topology === "async" && { failover: { wait: "5m" } }) });
-    const leader = harness.agents.members.get("shop-0")!;
-    harness.agents.members.set("shop-0", { ...leader, lossy });
+    harness.agents.updateMember("shop-0", { lossy });
     await harness.reconcile();
     const condition = harness.condition("FaultTolerant");
     expect(condition.reason).toBe(reason);

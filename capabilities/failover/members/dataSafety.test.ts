@@ -6,7 +6,7 @@ import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness"
 async function reporting(name: string, change: Partial<MemberStatus>): Promise<ClusterTestHarness> {
   const harness = new ClusterTestHarness();
   await harness.createReadyCluster();
-  harness.agents.members.set(name, { ...harness.agents.members.get(name)!, ...change });
+  harness.agents.updateMember(name, change);
   await harness.reconcile();
   return harness;
 }

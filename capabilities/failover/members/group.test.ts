@@ -23,8 +23,7 @@ test.each([
   async ({ group, writers, expectedWriters, expectedMessage, expectedSuffix }) => {
     const played = new ClusterTestHarness();
     await played.createReadyCluster({ topology: "group", group });
-    const leader = played.agents.members.get("shop-0")!;
-    played.agents.members.set("shop-0", { ...leader, group: { writers, certifying: 0, conflicts: 0 } });
+    played.agents.updateMember("shop-0", { group: { writers, certifying: 0, conflicts: 0 } });
     await played.reconcile();
     expect(played.condition("Available").message).toMatch(expectedMessage);
     expect(played.cluster().status?.commits).toBe(`certified by the group${expectedSuffix}`);

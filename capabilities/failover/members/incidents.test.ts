@@ -1,8 +1,7 @@
 /** Tests what the status and the events report about restarts, outages and crashes. */
 import { beforeEach, describe, expect, test } from "vitest";
-import type { FailoverRecord, MemberStatus } from "../../../api/wire/memberStatus";
+import type { FailoverRecord } from "../../../api/wire/memberStatus";
 import { KubeError } from "../../../lib/kube/port";
-import { SAMPLE_VOTER_NAMES } from "../../../test/kit/controller/clusterHarness";
 import { OperationTestHarness } from "../../../test/kit/controller/operationHarness";
 
 let harness: OperationTestHarness;
@@ -15,13 +14,9 @@ const status = () => harness.cluster().status ?? {};
 const reasons = (...types: string[]) => types.map((type) => harness.condition(type).reason);
 const createSingleInstance = () => harness.createReadyCluster({ instances: 1 }, ["shop-0"]);
 
-function report(name: string, change: Partial<MemberStatus>): void {
-  harness.agents.members.set(name, { ...harness.agents.members.get(name)!, ...change });
-}
-
 function setPodStatus(name: string, change: object): void {
   const pod = harness.kube.find(`Pod retail/${name}-0`) as unknown as { status: object };
-  harness.kube.put({ ...pod, status: { ...pod.status, ...change } } as never);
+  harness.kube.putStatus(pod, { ...pod.status, ...change });
 }
 
 /** Counts occurrences, because Kubernetes stores identical events as one object. */
@@ -34,7 +29,8 @@ async function beginRestart(name: string): Promise<void> {
   harness.createOperation("act", { type: "restart", restart: { instances: [name] } });
   await harness.reconcile();
   harness.agents.members.delete(name);
-  if (name !== "shop-0") report("shop-0", { quorum: { voters: 3, needed: 2, alive: 2 } });
+  if (name !== "shop-0")
+    harness.agents.updateMember("shop-0", { quorum: { voters: 3, needed: 2, alive: 2 } });
   await harness.reconcile();
 }
 
@@ -42,15 +38,15 @@ async function elect(voters: readonly string[], record: Partial<FailoverRecord>)
   const phasesMs = { candidate: 100, opening: 200, total: 300 };
   const lastFailover = { at: time(), term: 2, to: voters[0], reason: "restart", phasesMs, ...record };
   harness.simulateHealthyMembers(voters, { term: 2, lastFailover });
-  if (record.reason === "transfer") report("shop-0", { lastWritable: { term: 1, at: time(-2_500) } });
+  if (record.reason === "transfer")
+    harness.agents.updateMember("shop-0", { lastWritable: { term: 1, at: time(-2_500) } });
   await harness.reconcile();
 }
 
 test("instances that are added while no member responds do not count as voters", async () => {
   await createSingleInstance();
   harness.agents.members.delete("shop-0");
-  harness.applySpec({ instances: 3 });
-  await harness.reconcile();
+  await harness.reconcileSpec({ instances: 3 });
   expect(status().quorum).toEqual({ voters: 1, needed: 1, alive: 0 });
 });
 
@@ -78,7 +74,7 @@ describe("a planned restart", () => {
     expect(status().phase).toBe("Updating");
     expect(new Set(reasons("Ready", "Replicating", "FaultTolerant"))).toEqual(new Set(["Restarting"]));
     harness.syncStatefulSets();
-    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    harness.simulateHealthyMembers();
     await harness.reconcile();
     harness.agents.members.delete("shop-2");
     await harness.reconcile();
@@ -89,8 +85,8 @@ describe("a planned restart", () => {
     await harness.createReadyCluster();
     await beginRestart("shop-2");
     harness.syncStatefulSets();
-    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
-    report("shop-2", { ready: false, mysqld: "starting" });
+    harness.simulateHealthyMembers();
+    harness.agents.updateMember("shop-2", { ready: false, mysqld: "starting" });
     await harness.reconcile();
     expect(reasons("FaultTolerant")).toEqual(["Restarting"]);
   });
@@ -144,7 +140,7 @@ describe("a planned restart", () => {
   test("does not repeat the warning about a volume that is filling up", async () => {
     await createSingleInstance();
     const disk = { freeBytes: 1e9, totalBytes: 1e10 };
-    report("shop-0", { disk });
+    harness.agents.updateMember("shop-0", { disk });
     await beginRestart("shop-0");
     harness.syncStatefulSets();
     harness.simulateHealthyMembers(["shop-0"], { disk });
@@ -209,7 +205,7 @@ describe("the reported write outage", () => {
     const lastWritable = { term: 1, at: time(-agoMs), cause };
     await elect(SUCCESSORS, silence);
     for (const change of [{ lastWritable }, { lastWritable: undefined }]) {
-      report("shop-0", change);
+      harness.agents.updateMember("shop-0", change);
       await harness.reconcile();
       const { reason, outage, outageIsMinimum } = status().lastFailover ?? {};
       expect([reason, outage, outageIsMinimum]).toEqual(expected);
@@ -226,7 +222,7 @@ describe("the reported write outage", () => {
     await harness.createReadyCluster();
     const lastFailover = { ...silence, fromTerm: undefined, at: time(), to: "shop-1", phasesMs: {} };
     harness.simulateHealthyMembers(SUCCESSORS, { term: 4, lastFailover });
-    report("shop-0", { lastWritable: { term: 1, at: time(-3_000) } });
+    harness.agents.updateMember("shop-0", { lastWritable: { term: 1, at: time(-3_000) } });
     await harness.reconcile();
     expect(status().lastFailover?.outageIsMinimum).toBe(true);
   });
@@ -258,7 +254,7 @@ describe("a mysqld crash", () => {
   test("is not announced again after a clean restart", async () => {
     await createSingleInstance();
     const lastEnd = { at: time(), how: "exited unexpectedly: SIGSEGV", errors: [] };
-    report("shop-0", { lastEnd });
+    harness.agents.updateMember("shop-0", { lastEnd });
     await beginRestart("shop-0");
     harness.syncStatefulSets();
     harness.simulateHealthyMembers(["shop-0"], { lastEnd });
@@ -268,7 +264,11 @@ describe("a mysqld crash", () => {
 
   test("at every start is reported as Stalled, with MySQL's error", async () => {
     await harness.createReadyCluster();
-    report("shop-2", { ready: false, mysqld: "starting", cause: "unknown variable 'x=1'" });
+    harness.agents.updateMember("shop-2", {
+      ready: false,
+      mysqld: "starting",
+      cause: "unknown variable 'x=1'",
+    });
     await harness.reconcile();
     expect(reasons("Stalled")).toEqual(["StartupFailed"]);
     expect(harness.condition("Stalled").message).toContain("shop-2: unknown variable");
@@ -276,7 +276,12 @@ describe("a mysqld crash", () => {
 
   test("for lack of memory at startup names the limit, and does not blame an option", async () => {
     await createSingleInstance();
-    report("shop-0", { role: "replica", ready: false, cause: "killed", causeReason: "OutOfMemory" });
+    harness.agents.updateMember("shop-0", {
+      role: "replica",
+      ready: false,
+      cause: "killed",
+      causeReason: "OutOfMemory",
+    });
     await harness.reconcile();
     expect(reasons("Stalled")).toEqual(["OutOfMemory"]);
     expect(harness.condition("Stalled").message).toContain("spec.resources.limits.memory");

@@ -2,7 +2,7 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import type { KubeObject } from "../../../lib/kube/objects";
-import { buildSampleMemberStatus, buildSampleCluster } from "../../../test/kit/controller/fakes";
+import { buildSampleMemberStatus } from "../../../test/kit/controller/fakes";
 import { ClusterTestHarness, SAMPLE_VOTER_NAMES } from "../../../test/kit/controller/clusterHarness";
 
 let harness: ClusterTestHarness;
@@ -14,8 +14,7 @@ beforeEach(() => {
 describe("scale out", () => {
   test("creates the StatefulSets immediately, and reports Scaling until the new instances are voters", async () => {
     await harness.createReadyCluster();
-    harness.applySpec({ instances: 5 });
-    await harness.reconcile();
+    await harness.reconcileSpec({ instances: 5 });
     expect(harness.listStatefulSetNames()).toEqual([...SAMPLE_VOTER_NAMES, "shop-3", "shop-4"]);
     harness.syncStatefulSets();
     const membership = {
@@ -67,8 +66,7 @@ describe("scale out", () => {
     const labels = { "porpoise.dev/cluster": "shop-eu" };
     const metadata = { name: "shop-eu-0", namespace: "retail", labels };
     harness.kube.put({ apiVersion: "apps/v1", kind: "StatefulSet", metadata });
-    harness.kube.put(buildSampleCluster({ readReplicas: [{ name: "eu" }] }));
-    await harness.reconcile();
+    await harness.createCluster({ readReplicas: [{ name: "eu" }] });
     expect(harness.condition("Stalled").message).toContain(
       "StatefulSet retail/shop-eu-0 belongs to cluster shop-eu",
     );
@@ -86,7 +84,7 @@ describe("scale in", () => {
     expect(harness.condition("Reconciling").message).toBe(
       "Removing shop-2: waiting for shop-0 to receive the new member list.",
     );
-    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    harness.simulateHealthyMembers();
     await harness.reconcile();
     expect(harness.condition("Reconciling").message).toBe(
       "Removing shop-2: waiting for shop-0 to remove shop-2 from the voters.",
@@ -149,7 +147,7 @@ describe("scale in", () => {
     await harness.createReadyCluster({ deletion: { volumes: "delete" } });
     const uid = "set-2";
     const set = harness.kube.find("StatefulSet retail/shop-2")!;
-    harness.kube.put({ ...set, metadata: { ...set.metadata, uid } });
+    harness.kube.update(set, { metadata: { uid } });
     const labels = { "porpoise.dev/cluster": "shop" };
     const owned = { name: "data-shop-2-0", namespace: "retail", labels, ownerReferences: [{ uid } as never] };
     harness.kube.put({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: owned });
@@ -184,7 +182,7 @@ describe("scale in", () => {
     await harness.createReadyCluster({ storage: { scaleIn: "delete" } });
     const pod = harness.kube.find("Pod retail/shop-2-0")!;
     const ownerReferences = [{ uid: "the set that was removed", controller: true } as never];
-    harness.kube.put({ ...pod, metadata: { ...pod.metadata, ownerReferences } });
+    harness.kube.update(pod, { metadata: { ownerReferences } });
     const sentIntents = () =>
       harness.agents.intents.get("shop-0-0.shop-instances.retail.svc")?.at(-1)?.members;
     const claim = (metadata: Partial<KubeObject["metadata"]>) =>
@@ -214,7 +212,7 @@ describe("scale in", () => {
     const slice = { name: "shop-reports", namespace: "retail", labels };
     harness.kube.put({ apiVersion: "discovery.k8s.io/v1", kind: "EndpointSlice", metadata: slice });
     harness.applySpec({});
-    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    harness.simulateHealthyMembers();
     await harness.reconcile();
     expect(harness.listStatefulSetNames()).toEqual(SAMPLE_VOTER_NAMES);
     expect(harness.kube.find("Service retail/shop-reports")).toBeUndefined();
@@ -277,10 +275,7 @@ test.each([
     size: "1Gi",
     mountPath: `/logs/${at}`,
   }));
-  harness.kube.put({
-    ...harness.cluster(),
-    spec: { ...harness.cluster().spec, storage: { size: "10Gi", extra } },
-  } as never);
+  harness.applySpec({ ...harness.cluster().spec, storage: { size: "10Gi", extra } });
   harness.agents.members.delete("shop-2");
   await harness.reconcile();
   harness.nowMs += 600_000;
@@ -308,7 +303,7 @@ test("reports how long a member has been unresponsive, and how to replace it", a
     /^unresponsive for 10m\. Bring it back online, and do not delete its volume/,
   );
   expect(JSON.stringify(harness.cluster().status)).not.toContain("kubectl delete pvc");
-  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  harness.simulateHealthyMembers();
   await harness.reconcile();
   expect(shop2()?.silentSince).toBeUndefined();
 });

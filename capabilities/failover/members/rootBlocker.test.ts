@@ -6,7 +6,7 @@ test("LocksGranted gives the command while a session blocks others, and the clus
   const harness = new ClusterTestHarness();
   await harness.createReadyCluster();
   const report = async (rootBlocker: RootBlocker | undefined) => {
-    harness.agents.members.set("shop-0", { ...harness.agents.members.get("shop-0")!, rootBlocker });
+    harness.agents.updateMember("shop-0", { rootBlocker });
     await harness.reconcile();
     return harness.condition("LocksGranted");
   };

@@ -29,7 +29,7 @@ test("keeps the last known zone of an instance without a pod", async () => {
   expect(getSentZones(harness)).toEqual(zones);
   harness.kube.objects.delete("Pod retail/shop-2-0");
   harness.agents.members.delete("shop-2");
-  for (let i = 0; i < 3; i += 1) await harness.reconcile();
+  await harness.reconcileTimes(3);
   expect(getSentZones(harness)).toEqual(zones);
 });
 
@@ -56,8 +56,7 @@ test.each<[ZoneDurabilityStatus["is"], string[], available: string, message: Reg
   ["impossible", [], "True", /^spec\.failover\.zones requests commits in two zones, but no voting instance/],
 ])("reports the conditions for second-zone state %s", async (is, members, available, message) => {
   const harness = await inZones();
-  const leader = harness.agents.members.get("shop-0")!;
-  harness.agents.members.set("shop-0", { ...leader, secondZone: { is, members } });
+  harness.agents.updateMember("shop-0", { secondZone: { is, members } });
   await harness.reconcile();
   expect(harness.condition("Available").status).toBe(available);
   const { reason, message: said } = harness.condition("FaultTolerant");

@@ -1,6 +1,4 @@
 import { expect, test } from "vitest";
-import { API_VERSION } from "../../../api/kinds/names";
-import type { KubeObject } from "../../../lib/kube/objects";
 import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
 import {
   decidePreferredPrimaryStep,
@@ -111,13 +109,10 @@ test("switches over to the instance with the highest weight after the stability 
 test("does not reverse a switchover that a user requested", async () => {
   const harness = await createWithOtherPrimary();
   const { term = 0 } = harness.agents.members.get("shop-0") ?? {};
-  harness.kube.put({
-    apiVersion: API_VERSION,
-    kind: "MySQLOperation",
-    metadata: { name: "mine", namespace: "retail" },
+  harness.kube.putAt("MySQLOperation retail/mine", {
     spec: { cluster: "shop", type: "switchover" },
     status: { phase: "Succeeded", before: { term: String(term - 1) } },
-  } as KubeObject);
+  });
   await harness.reconcile();
   expect(transfers(harness)).toEqual([]);
 });

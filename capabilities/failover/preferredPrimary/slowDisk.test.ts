@@ -67,10 +67,6 @@ test.each<[what: string, input: Partial<SlowDiskInput>, step: object]>([
   expect(decideSlowDiskStep({ ...usual, ...input })).toEqual(step);
 });
 
-function report({ agents }: ClusterTestHarness, name: string, change: Partial<MemberStatus>): void {
-  agents.members.set(name, { ...agents.members.get(name)!, ...change });
-}
-
 const listRequests = ({ agents }: ClusterTestHarness): string[] => [
   ...new Set(agents.requests.splice(0).filter((one) => /^(transfer|test the disk)/.test(one))),
 ];
@@ -78,8 +74,8 @@ const listRequests = ({ agents }: ClusterTestHarness): string[] => [
 async function createSlowCluster(spec: object = {}, replica: Partial<MemberStatus> = {}) {
   const harness = new ClusterTestHarness();
   await harness.createReadyCluster(spec);
-  report(harness, "shop-0", { diskProbe: SLOW });
-  report(harness, "shop-1", { diskProbe: FAST, lagMs: 0, ...replica });
+  harness.agents.updateMember("shop-0", { diskProbe: SLOW });
+  harness.agents.updateMember("shop-1", { diskProbe: FAST, lagMs: 0, ...replica });
   await harness.reconcile();
   return harness;
 }
@@ -89,7 +85,7 @@ test("stores the attempt, reports the slow disk and then requests a switchover",
   expect(listRequests(harness)).toEqual(["test the disk of shop-1"]);
   expect(harness.condition("DiskResponsive")).toMatchObject({ status: "False", reason: "SlowDisk" });
   expect(harness.condition("Ready")?.status).toBe("True");
-  report(harness, "shop-1", { diskProbe: FAST });
+  harness.agents.updateMember("shop-1", { diskProbe: FAST });
   await harness.reconcile();
   expect(harness.cluster().status?.slowDisks).toMatchObject([
     { instance: "shop-0", operationsPerSecond: 30 },
@@ -121,7 +117,7 @@ test("returns to a preferred primary whose disk was slow only after it has passe
   await harness.kube.patchStatus({ ...harness.cluster(), ...harness.cluster().metadata }, { slowDisks });
   const runWith = async (diskProbe: DiskProbeStatus, afterMinutes = 0) => {
     harness.nowMs += afterMinutes * 60_000;
-    report(harness, "shop-1", { diskProbe });
+    harness.agents.updateMember("shop-1", { diskProbe });
     await harness.reconcile();
     return listRequests(harness);
   };
@@ -137,7 +133,10 @@ test("reports a failing write probe with MySQL's error, and no condition for an 
   const harness = new ClusterTestHarness();
   await harness.createReadyCluster();
   expect(harness.condition("DiskResponsive")?.status).toBeUndefined();
-  report(harness, "shop-0", { diskProbe: IDLE, writeProbe: { error: "The table 'nudge' is full" } });
+  harness.agents.updateMember("shop-0", {
+    diskProbe: IDLE,
+    writeProbe: { error: "The table 'nudge' is full" },
+  });
   await harness.reconcile();
   expect(harness.condition("DiskResponsive")).toMatchObject({
     reason: "WriteProbeFailed",

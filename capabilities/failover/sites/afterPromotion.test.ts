@@ -14,7 +14,7 @@ const UNCONNECTED = { phase: "follows", epoch: 1, writer: EAST_CLUSTER_ID, probl
 let harness: ClusterTestHarness;
 
 async function runAs(site: SiteReplicationStatus) {
-  harness.agents.members.set("shop-0", { ...harness.agents.members.get("shop-0")!, site });
+  harness.agents.updateMember("shop-0", { site });
   await harness.reconcile();
   return harness.cluster().status?.replicaOf;
 }

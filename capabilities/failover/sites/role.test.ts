@@ -49,15 +49,13 @@ function eastReports(status: SiteReplicationStatus): void {
 }
 
 async function runAs(site: SiteReplicationStatus, executed = `${EAST_CLUSTER_ID}:1-7`): Promise<void> {
-  harness.agents.members.set("shop-0", { ...harness.agents.members.get("shop-0")!, site, executed });
-  await harness.reconcile();
-  await harness.reconcile();
+  harness.agents.updateMember("shop-0", { site, executed });
+  await harness.reconcileTimes(2);
 }
 
 /** The volumes and Secrets remain; the object has neither annotations nor a status. */
 async function recreate(spec: MySQLClusterSpec): Promise<void> {
-  harness.kube.put(buildSampleCluster(spec));
-  await harness.reconcile();
+  await harness.createCluster(spec);
   expect(harness.cluster().status?.clusterId).toBe(id);
 }
 
@@ -81,8 +79,7 @@ describe("a cluster that is re-created on its volumes with replicaOf", () => {
       message: expect.stringContaining("remove spec.replicaOf"),
     });
     expect(harness.condition("Available")).toMatchObject({ status: "False", reason: "ReadOnly" });
-    harness.applySpec(ALONE);
-    await harness.reconcile();
+    await harness.reconcileSpec(ALONE);
     expect(harness.agents.requests).toContain("reopen shop-0");
   });
 
@@ -140,13 +137,10 @@ test("a writer with a site in another Kubernetes cluster needs confirmation only
     endpoints: [{ host: "db.east.example" }],
     secretName: "east",
   };
-  harness.applySpec({ replicaOf });
-  await harness.reconcile();
+  await harness.reconcileSpec({ replicaOf });
   expect(parseWriterEpochLine(myCnf())).toBe(0);
-  harness.applySpec({ replicaOf, stopped: true });
-  await harness.reconcile();
-  harness.applySpec({ replicaOf });
-  await harness.reconcile();
+  await harness.reconcileSpec({ replicaOf, stopped: true });
+  await harness.reconcileSpec({ replicaOf });
   expect(parseWriterEpochLine(myCnf())).toBe(Infinity);
 });
 
@@ -159,8 +153,7 @@ test("a writer does not switch over to a cluster that it has not consented to", 
   await runAs({ phase: "writes", epoch: 0 });
   expect(harness.agents.requests).not.toContain("close shop-0");
   expect(replicaStatus()?.message).toContain("retail/shop to allow namespace east");
-  harness.applySpec(REPLICA);
-  await harness.reconcile();
+  await harness.reconcileSpec(REPLICA);
   expect(harness.agents.requests).toContain("give shop-0");
 });
 

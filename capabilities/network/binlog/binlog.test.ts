@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
 import { buildClusterLabels } from "../../../api/kinds/labels";
 import { deriveLinkLogin } from "../../../api/mysql/linkAccount";
-import type { KubeObject, Secret } from "../../../lib/kube/objects";
+import type { Secret } from "../../../lib/kube/objects";
 import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
 import {
   buildSampleCluster,
@@ -83,8 +83,7 @@ test("the network policy admits only the cluster's clients, for as long as a gat
     labels: buildClusterLabels("shop", "binlog"),
   };
   harness.kube.put({ apiVersion: "v1", kind: "Pod", metadata });
-  harness.applySpec({ networkPolicy: { clients } });
-  await harness.reconcile();
+  await harness.reconcileSpec({ networkPolicy: { clients } });
   expect(harness.kube.find("NetworkPolicy retail/shop-binlog")).toMatchObject({
     spec: { ingress: [{ ports: [{ port: 3306 }], from: clients }] },
   });
@@ -97,7 +96,7 @@ test("the status says why a gateway pod cannot start", async () => {
     labels: buildClusterLabels("shop", "binlog"),
   };
   const conditions = [{ type: "PodScheduled", status: "False", message: "Insufficient cpu" }];
-  harness.kube.put({ apiVersion: "v1", kind: "Pod", metadata, status: { conditions } } as KubeObject);
+  harness.kube.put({ apiVersion: "v1", kind: "Pod", metadata, status: { conditions } });
   await harness.reconcile();
   expect(harness.cluster().status?.binlogService?.message).toContain("Insufficient cpu");
 });

@@ -55,8 +55,7 @@ test("creates the NetworkPolicy when enabled and deletes it when disabled", asyn
     [{}, true],
     [undefined, false],
   ] as const) {
-    harness.applySpec({ ...(networkPolicy && { networkPolicy }) });
-    await harness.reconcile();
+    await harness.reconcileSpec({ ...(networkPolicy && { networkPolicy }) });
     expect(harness.kube.find(POLICY) !== undefined).toBe(isThere);
   }
 });

@@ -1,7 +1,7 @@
 import type { V1DaemonSetStatus, V1PodDisruptionBudget, V1Service } from "@kubernetes/client-node";
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
-import type { KubeObject, Pod, TypedKubeObject } from "../../../lib/kube/objects";
+import type { Pod, TypedKubeObject } from "../../../lib/kube/objects";
 import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
 import type { ProxyDaemonSet, ProxyDeployment } from "../../core/lookups/proxies";
 import { buildProxyPodLabels, countNodesWithReadyProxy } from "../../core/lookups/proxyPods";
@@ -26,25 +26,20 @@ const listProxyKinds = (): string[] =>
     .flatMap(({ kind, metadata }) => (metadata.name === "shop-proxy" ? [kind] : []))
     .sort();
 
-async function applySpec(spec: MySQLClusterSpec): Promise<void> {
-  harness.applySpec(spec);
-  await harness.reconcile();
-}
-
 async function setReadyNodes(numberReady: number, desiredNumberScheduled = 3): Promise<void> {
   const status = { observedGeneration: 1, numberReady, desiredNumberScheduled };
-  harness.kube.put({ ...findDaemonSet(), status } as KubeObject);
+  harness.kube.putStatus(findDaemonSet(), status);
   await harness.reconcile();
 }
 
 async function setReadyReplicas(readyReplicas: number): Promise<void> {
-  harness.kube.put({ ...findDeployment(), status: { readyReplicas } } as KubeObject);
+  harness.kube.putStatus(findDeployment(), { readyReplicas });
   await harness.reconcile();
 }
 
 async function startProxies(spec: MySQLClusterSpec): Promise<void> {
   await harness.createReadyCluster();
-  await applySpec(spec);
+  await harness.reconcileSpec(spec);
   await (findDaemonSet() ? setReadyNodes(3) : setReadyReplicas(2));
 }
 
@@ -76,7 +71,7 @@ test("per-node proxies surge during updates, and are not confined to the members
 
 test("clients are routed to their own node's proxy once one proxy is ready", async () => {
   await harness.createReadyCluster();
-  await applySpec({ ...PER_NODE, networkPolicy: {} });
+  await harness.reconcileSpec({ ...PER_NODE, networkPolicy: {} });
   expect(readService("shop")?.externalName).toMatch(/^shop-primary\./);
   await setReadyNodes(1);
   expect(readService("shop")?.externalName).toMatch(/^shop-proxy\./);
@@ -90,7 +85,7 @@ test("clients are routed to their own node's proxy once one proxy is ready", asy
 
 test("the policy Local applies only while every selected node has a ready proxy", async () => {
   await harness.createReadyCluster();
-  await applySpec(LOCAL);
+  await harness.reconcileSpec(LOCAL);
   expect(readService()?.internalTrafficPolicy).toBe("Cluster");
   for (const [ready, nodes, routing] of [
     [0, 0, "Cluster"],
@@ -132,7 +127,7 @@ describe("changing the placement", () => {
   test("keeps the Deployment unchanged until every node has a ready proxy", async () => {
     await startProxies(SHARED);
     const before = findDeployment();
-    await applySpec(PER_NODE);
+    await harness.reconcileSpec(PER_NODE);
     expect(harness.condition("Available").status).toBe("True");
     await setReadyNodes(2);
     expect(findDeployment()).toEqual(before);
@@ -145,7 +140,7 @@ describe("changing the placement", () => {
 
   test("keeps the DaemonSet until the Deployment is ready, and stops local routing first", async () => {
     await startProxies(LOCAL);
-    await applySpec(SHARED);
+    await harness.reconcileSpec(SHARED);
     expect(readService()?.internalTrafficPolicy).toBeUndefined();
     expect(harness.condition("Available").status).toBe("True");
     await setReadyReplicas(1);
@@ -160,13 +155,13 @@ describe("changing the placement", () => {
   test("is reported if it selects no node, and can be reverted without replacing a proxy", async () => {
     await startProxies(SHARED);
     const before = findDeployment();
-    await applySpec(PER_NODE);
+    await harness.reconcileSpec(PER_NODE);
     await setReadyNodes(0, 0);
     expect(harness.condition("Stalled")).toMatchObject({
       reason: "Unschedulable",
       message: expect.stringMatching(/no node matches .* The running proxies are not affected/),
     });
-    await applySpec(SHARED);
+    await harness.reconcileSpec(SHARED);
     expect(findDeployment()).toEqual(before);
     expect(findDaemonSet()).toBeUndefined();
   });
@@ -186,30 +181,29 @@ test("a node selector that matches no node is not applied to running proxies", a
   const labels = { "kubernetes.io/os": "linux", pool: "web" };
   harness.kube.put({ apiVersion: "v1", kind: "Node", metadata: { name: "a", labels } });
   const before = findDaemonSet();
-  await applySpec({ proxy: { ...PER_NODE.proxy, pod: { nodeSelector: { pool: "wbe" } } } });
+  await harness.reconcileSpec({ proxy: { ...PER_NODE.proxy, pod: { nodeSelector: { pool: "wbe" } } } });
   expect(findDaemonSet()).toEqual(before);
   expect(harness.condition("Stalled").message).toContain("so spec.proxy.pod.nodeSelector is not applied");
-  await applySpec({ proxy: { ...PER_NODE.proxy, pod: { nodeSelector: { pool: "web" } } } });
+  await harness.reconcileSpec({ proxy: { ...PER_NODE.proxy, pod: { nodeSelector: { pool: "web" } } } });
   expect(findDaemonSet()?.spec?.template.spec?.nodeSelector).toEqual(labels);
 });
 
 test("stopping the cluster deletes the DaemonSet, and starting it creates it again", async () => {
   await startProxies(PER_NODE);
-  await applySpec({ ...PER_NODE, stopped: true });
+  await harness.reconcileSpec({ ...PER_NODE, stopped: true });
   await harness.reconcile();
   expect(listProxyKinds()).toEqual(["Service"]);
   expect(harness.cluster().status?.proxy).toMatchObject({ instances: 0, ready: 0 });
-  await applySpec(PER_NODE);
+  await harness.reconcileSpec(PER_NODE);
   expect(listProxyKinds()).toEqual(["DaemonSet", "Service"]);
 });
 
 test("disabled per-node proxies keep their Service and NetworkPolicy until they are deleted", async () => {
   await startProxies({ ...PER_NODE, networkPolicy: {} });
-  await applySpec({ proxy: { ...PER_NODE.proxy, type: "none" }, networkPolicy: {} });
+  await harness.reconcileSpec({ proxy: { ...PER_NODE.proxy, type: "none" }, networkPolicy: {} });
   expect(readService("shop")?.externalName).toMatch(/^shop-primary\./);
   expect(listProxyKinds()).toEqual(["DaemonSet", "NetworkPolicy", "Service"]);
   harness.nowMs += PROXY_REMOVAL_DELAY_MS;
-  await harness.reconcile();
-  await harness.reconcile();
+  await harness.reconcileTimes(2);
   expect(listProxyKinds()).toEqual([]);
 });

@@ -7,7 +7,7 @@ import {
   buildSampleCluster,
   SAMPLE_CONTROLLER_SETTINGS,
 } from "../../../test/kit/controller/fakes";
-import { ClusterTestHarness, SAMPLE_VOTER_NAMES } from "../../../test/kit/controller/clusterHarness";
+import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
 import { CLIENT_CA_BUNDLE_KEY } from "../../core/cluster/secrets/clientCaBundle";
 import { buildProxyDisruptionBudget, buildProxyDeployment, type Deployment } from "./deployment";
 import { buildHaproxyConfig, parseHaproxyConfigError } from "./haproxy/config";
@@ -134,7 +134,7 @@ const listProxyObjects = (): string[] =>
     .sort();
 const setAvailableProxies = (count: number): void => {
   const stored = harness.kube.find<Deployment>(DEPLOYMENT)!;
-  harness.kube.put({ ...stored, status: { availableReplicas: count, readyReplicas: count } } as KubeObject);
+  harness.kube.putStatus(stored, { availableReplicas: count, readyReplicas: count });
 };
 const mysqlPods = () =>
   JSON.stringify(
@@ -144,21 +144,18 @@ const mysqlPods = () =>
 test("the main Service switches to the proxies once they are ready, and back before they are deleted", async () => {
   await harness.createReadyCluster();
   const before = mysqlPods();
-  harness.applySpec({ proxy: { type: "haproxy" }, networkPolicy: {} });
-  await harness.reconcile();
+  await harness.reconcileSpec({ proxy: { type: "haproxy" }, networkPolicy: {} });
   expect(readMainServiceTarget()).toMatch(/^shop-primary\./);
   expect(listProxyObjects()).toEqual(["Deployment", "NetworkPolicy", "PodDisruptionBudget", "Service"]);
   setAvailableProxies(1);
   await harness.reconcile();
   expect(readMainServiceTarget()).toMatch(/^shop-proxy\./);
   expect(harness.cluster().status?.proxy).toEqual({ instances: 2, ready: 1 });
-  harness.applySpec({ proxy: { type: "none" }, networkPolicy: {} });
-  await harness.reconcile();
+  await harness.reconcileSpec({ proxy: { type: "none" }, networkPolicy: {} });
   expect(readMainServiceTarget()).toMatch(/^shop-primary\./);
   expect(listProxyObjects()).toEqual(["Deployment", "NetworkPolicy", "PodDisruptionBudget", "Service"]);
   harness.nowMs += PROXY_REMOVAL_DELAY_MS;
-  await harness.reconcile();
-  await harness.reconcile();
+  await harness.reconcileTimes(2);
   expect(listProxyObjects()).toEqual([]);
   expect(harness.cluster().status?.proxy).toBeUndefined();
   expect(mysqlPods()).toBe(before);
@@ -219,14 +216,13 @@ const proxyPod = (message: string): Pod => {
 
 test("reports an invalid HAProxy configuration line while the cluster stays available", async () => {
   await harness.createReadyCluster();
-  harness.applySpec({ proxy: { type: "haproxy", config: "nonsense" } });
-  await harness.reconcile();
+  await harness.reconcileSpec({ proxy: { type: "haproxy", config: "nonsense" } });
   setAvailableProxies(2);
   const at = buildHaproxyConfig({ config: "nonsense" }).split("\n").indexOf("nonsense") + 1;
   harness.kube.put(
     proxyPod(`[ALERT] (1) : config : parsing [/x/haproxy.cfg:${at}] : unknown keyword 'nonsense'`),
   );
-  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  harness.simulateHealthyMembers();
   await harness.reconcile();
   expect(harness.condition("ConfigApplied")).toMatchObject({
     status: "False",
@@ -238,8 +234,7 @@ test("reports an invalid HAProxy configuration line while the cluster stays avai
 
 test("reports the cluster as unavailable when no proxy accepts connections", async () => {
   await harness.createReadyCluster();
-  harness.applySpec({ proxy: { type: "haproxy" } });
-  await harness.reconcile();
+  await harness.reconcileSpec({ proxy: { type: "haproxy" } });
   setAvailableProxies(2);
   await harness.reconcile();
   setAvailableProxies(0);

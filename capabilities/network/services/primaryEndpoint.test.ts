@@ -21,7 +21,7 @@ test("reports NotPublished with the agent's API error when the Service does not 
   const message = `shop-0 is the primary in term 1, but Service shop-primary does not route to it: ${REFUSED}`;
   expect(harness.condition("Available")).toEqual({ status: "False", reason: "NotPublished", message });
   expect(harness.condition("Ready")).toMatchObject({ status: "False", reason: "NotPublished" });
-  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  harness.simulateHealthyMembers();
   expect(await harness.reconcile()).toBeUndefined();
   expect(harness.condition("Available").status).toBe("True");
   expect(harness.condition("Ready").status).toBe("True");

@@ -180,10 +180,9 @@ test("is Unknown while the cluster is stopped, and still remembers the success a
   harness.applySpec({ stopped: true });
   await resync();
   expect([readState(), probed]).toEqual(["Unknown AsExpected", []]);
-  harness.applySpec({});
-  await harness.reconcile();
+  await harness.reconcileSpec({});
   harness.syncStatefulSets();
-  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  harness.simulateHealthyMembers();
   await resync();
   await harness.reconcile();
   expect(readState()).toBe("False ServiceUnreachable");

@@ -31,7 +31,7 @@ const pod = (name: string, { node = "node1", ip, phase = "Running" }: PodState):
     metadata: { name, namespace: "retail", labels },
     spec: { ...(node !== "" && { nodeName: node }) },
     status: { phase, ...(ip !== undefined && { podIP: ip, podIPs: [{ ip }] }) },
-  } as KubeObject);
+  });
 const remove = (what: string): unknown => kube.objects.delete(what);
 const ips = (what = SLICE) =>
   kube.find<EndpointSlice>(what)?.endpoints?.flatMap(({ addresses }) => addresses);
@@ -145,7 +145,7 @@ test("removes only the stale endpoints of a slice", async () => {
   const slice = buildSamplePrimarySlice("10.0.0.1");
   const [first] = slice.endpoints;
   const targetRef = { kind: "Pod", name: "shop-1-0" };
-  kube.put({ ...slice, endpoints: [first, { addresses: ["10.0.0.2"], targetRef }] } as KubeObject);
+  kube.update(slice, { endpoints: [first, { addresses: ["10.0.0.2"], targetRef }] });
   await notifyAndWait(3_000);
   expect(ips()).toEqual(["10.0.0.1"]);
 });

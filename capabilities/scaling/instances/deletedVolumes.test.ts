@@ -85,11 +85,8 @@ describe("deleted volumes in a cluster of three", () => {
     harness.deleteVolumes("shop-1", "shop-0");
     harness.agents.members.delete("shop-2");
     const { quorum } = harness.agents.members.get("shop-0")!;
-    harness.agents.members.set("shop-0", {
-      ...harness.agents.members.get("shop-0")!,
-      quorum: { ...quorum!, alive: 2 },
-    });
-    for (let i = 0; i < 5; i++) await harness.reconcile();
+    harness.agents.updateMember("shop-0", { quorum: { ...quorum!, alive: 2 } });
+    await harness.reconcileTimes(5);
     expect(harness.listInstancesWithoutPod()).toEqual([]);
     expect(harness.cluster().status?.rollout?.waitingFor).toContain("shop-2");
   });
@@ -100,9 +97,9 @@ describe("deleted volumes in a cluster of three", () => {
     const pod = harness.kube.find("Pod retail/shop-0-0")!;
     const waiting = { reason: "ImagePullBackOff", message: "no such image" };
     const status = { phase: "Pending", containerStatuses: [{ name: "mysql", state: { waiting } }] };
-    harness.kube.put({ ...pod, status } as never);
+    harness.kube.putStatus(pod, status);
     harness.applySpec({ image: "another" });
-    for (let i = 0; i < 5; i++) await harness.reconcile();
+    await harness.reconcileTimes(5);
     expect(harness.listInstancesWithoutPod()).toEqual([]);
   });
 });
@@ -118,14 +115,14 @@ describe("deleted volumes in a cluster that cannot lose a voter", () => {
     harness.deleteVolumes(...harness.listInstanceNames());
     harness.applySpec({ ...spec, config: { innodb_page_cleaners: 2 } });
     harness.refreshMemberStatuses();
-    for (let i = 0; i < 5; i++) await harness.reconcile();
+    await harness.reconcileTimes(5);
     expect(harness.condition("StorageHealthy").message).toContain(advice);
     expect(harness.kube.find("PodDisruptionBudget retail/shop")).toMatchObject({
       spec: { minAvailable: spec.instances },
     });
     harness.applySpec({ ...spec, stopped: true });
     harness.refreshMemberStatuses();
-    for (let i = 0; i < 5; i++) await harness.reconcile();
+    await harness.reconcileTimes(5);
     expect(harness.listInstancesWithoutPod()).toEqual([]);
     expect(harness.condition("Reconciling").message).toContain("Set spec.stopped: false");
     const intent = harness.agents.intents.get("shop-0-0.shop-instances.retail.svc")?.at(-1);
@@ -136,8 +133,7 @@ describe("deleted volumes in a cluster that cannot lose a voter", () => {
     await harness.createReadyCluster({ instances: 1 }, ["shop-0"]);
     harness.deleteVolumes("shop-0");
     await harness.reconcile();
-    harness.applySpec({ instances: 3 });
-    await harness.reconcile();
+    await harness.reconcileSpec({ instances: 3 });
     harness.recreatePods();
     expect(await settle()).toEqual(["transfer shop-0", "delete Pod retail/shop-0-0"]);
     expect(harness.condition("StorageHealthy").status).toBe("True");

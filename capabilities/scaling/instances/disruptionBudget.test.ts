@@ -28,7 +28,6 @@ test.each([
       selector: { matchLabels: { [LABEL.cluster]: "shop", [LABEL.pool]: "reports" } },
     },
   });
-  harness.applySpec({ readReplicas });
-  await harness.reconcile();
+  await harness.reconcileSpec({ readReplicas });
   expect(harness.kube.all("PodDisruptionBudget").map(({ metadata }) => metadata.name)).toEqual(["shop"]);
 });

@@ -25,7 +25,7 @@ class EmptyDirHarness extends VolumeTestHarness {
   }
 
   async reconcileTimes(count = 5): Promise<void> {
-    for (let i = 0; i < count; i++) await this.reconcile();
+    await this.reconcileTimes(count);
   }
 
   /** Makes a member unresponsive, so that the leader counts two of three voters. */
@@ -139,8 +139,7 @@ test("does not create an emptyDir cluster while volumes of a previous cluster wi
 });
 
 test("does not repeat a bootstrap that happened while the controller was down", async () => {
-  harness.kube.put(buildSampleCluster(IN_PODS));
-  await harness.reconcile();
+  await harness.createCluster(IN_PODS);
   harness.syncStatefulSets();
   const id = harness.cluster().metadata.annotations?.["porpoise.dev/cluster-id"] ?? "";
   harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { role: "unknown" });

@@ -32,7 +32,7 @@ test("expands an extra volume and reports the progress", async () => {
   const harness = await ready({ storage: { extra: [logs()] } });
   harness.expandVolumes();
   harness.applySpec({ storage: { extra: [logs("40Gi")] } });
-  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  harness.simulateHealthyMembers();
   await harness.reconcile();
   const shown = harness.cluster().status?.volumes?.find(({ name }) => name === "logs-shop-0-0");
   expect(shown).toMatchObject({ instance: "shop-0", has: "20Gi", wanted: "40Gi" });
@@ -51,8 +51,7 @@ test("recreates a deleted extra volume, and keeps one that is removed from the s
   });
   await harness.reconcile();
   expect(claims(harness)).toContain(CLAIMS[0]);
-  harness.applySpec({});
-  await harness.reconcile();
+  await harness.reconcileSpec({});
   expect(claims(harness)).toEqual(expect.arrayContaining(CLAIMS));
 });
 

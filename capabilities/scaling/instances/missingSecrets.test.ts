@@ -1,19 +1,17 @@
 /** Admission cannot read the Secrets that the spec refers to, so the status must report missing ones. */
 import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
-import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
 
 /** Creates a cluster whose containers are waiting with this reason. */
 async function waiting(spec: MySQLClusterSpec, reason: string, message: string): Promise<ClusterTestHarness> {
   const harness = new ClusterTestHarness();
-  harness.kube.put(buildSampleCluster(spec));
-  await harness.reconcile();
+  await harness.createCluster(spec);
   harness.syncStatefulSets();
   for (const pod of harness.kube.all("Pod")) {
     const state = { waiting: { reason, message } };
     const status = { phase: "Pending", containerStatuses: [{ name: "mysql", state }] };
-    harness.kube.put({ ...pod, status } as never);
+    harness.kube.putStatus(pod, status);
   }
   await harness.reconcile();
   return harness;
@@ -39,8 +37,7 @@ test("reports missing image pull Secrets when a pull fails", async () => {
     reason: "ImagePull",
     message: "shop-0: Secrets registry, mirror in spec.imagePullSecrets do not exist. 401 Unauthorized",
   });
-  const made = (name: string) =>
-    harness.kube.put({ apiVersion: "v1", kind: "Secret", metadata: { name, namespace: "retail" } });
+  const made = (name: string) => harness.kube.putAt(`Secret retail/${name}`);
   made("registry");
   await harness.reconcile();
   expect(stalled().message).toContain("Secret mirror in spec.imagePullSecrets does not exist.");

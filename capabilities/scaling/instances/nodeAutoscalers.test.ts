@@ -37,8 +37,7 @@ test("neither the data nor the user's emptyDir volumes are declared disposable",
 test("scaling out to three voters removes the protection from the running pod", async () => {
   const harness = await start({ instances: 1 });
   expect(readAnnotations(harness)[DISPOSABLE_VOLUMES]).toBeUndefined();
-  harness.applySpec({ instances: 3 });
-  await harness.reconcile();
+  await harness.reconcileSpec({ instances: 3 });
   expect(readAnnotations(harness)[DO_NOT_DISRUPT]).toBeUndefined();
   expect(readAnnotations(harness)[DISPOSABLE_VOLUMES]).toContain("tmp");
   expect(harness.listDeleteCalls("Pod")).toEqual([]);

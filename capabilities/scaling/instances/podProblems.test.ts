@@ -1,19 +1,17 @@
 /** Tests the Stalled condition while a pod that cannot start is being corrected. */
 import { expect, test } from "vitest";
 import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
-import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 
 const POD = "Pod retail/shop-0-0";
 
 function markUnschedulable(harness: ClusterTestHarness): void {
   const conditions = [{ type: "PodScheduled", status: "False", message: "0/3 nodes are available" }];
-  harness.kube.put({ ...harness.kube.find(POD), status: { phase: "Pending", conditions } } as never);
+  harness.kube.putStatus(harness.kube.find(POD), { phase: "Pending", conditions });
 }
 
 async function createUnschedulableCluster(): Promise<ClusterTestHarness> {
   const harness = new ClusterTestHarness();
-  harness.kube.put(buildSampleCluster({ instances: 1, pod: { nodeSelector: { pool: "none" } } }));
-  await harness.reconcile();
+  await harness.createCluster({ instances: 1, pod: { nodeSelector: { pool: "none" } } });
   harness.syncStatefulSets();
   markUnschedulable(harness);
   await harness.reconcile();
@@ -37,7 +35,6 @@ test("a new spec is stalled only by the pod that was created from it", async () 
 
 test("the cluster stays stalled if the user has to delete the pod", async () => {
   const harness = await createUnschedulableCluster();
-  harness.applySpec({ instances: 1, update: { strategy: "onDelete" } });
-  await harness.reconcile();
+  await harness.reconcileSpec({ instances: 1, update: { strategy: "onDelete" } });
   expect(harness.condition("Stalled")).toMatchObject({ status: "True", reason: "Unschedulable" });
 });

@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
-import { buildSampleCluster } from "../../../test/kit/controller/fakes";
-import { SAMPLE_VOTER_NAMES, ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
+import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
 import type { StoredKubeEvent } from "../../../lib/kube/events";
 import { findLatestPodRejection } from "./podRejections";
 
@@ -90,8 +89,7 @@ test("gives the same message and remedy for several causes in any order", () => 
 
 test("names every instance with a rejected pod in Stalled, until the pods exist", async () => {
   const harness = new ClusterTestHarness();
-  harness.kube.put(buildSampleCluster());
-  await harness.reconcile();
+  await harness.createCluster();
   for (const set of harness.kube.all("StatefulSet")) {
     const { name } = set.metadata;
     const metadata = { ...set.metadata, uid: `uid-${name}`, creationTimestamp: "2026-11-21T11:59:00Z" };
@@ -112,7 +110,7 @@ test("names every instance with a rejected pod in Stalled, until the pods exist"
   expect(harness.events("Refused")).toHaveLength(1);
   expect(result).toEqual({ requeueAfterMs: 10_000 });
   harness.syncStatefulSets();
-  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  harness.simulateHealthyMembers();
   await harness.reconcile();
   expect(harness.condition("Stalled").status).toBe("False");
 });

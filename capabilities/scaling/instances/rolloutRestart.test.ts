@@ -23,13 +23,8 @@ const listDeletedPods = () =>
 function restart(at: string, ...names: string[]): void {
   for (const set of harness.kube.all("StatefulSet") as TemplatedStatefulSet[]) {
     if (!names.includes(set.metadata.name)) continue;
-    const { template } = set.spec;
-    const annotations = { ...template.metadata.annotations, [KUBECTL_RESTARTED_AT]: at };
-    const metadata = { ...template.metadata, annotations };
-    harness.kube.put({
-      ...set,
-      spec: { ...set.spec, template: { ...template, metadata } },
-    } as TemplatedStatefulSet);
+    const annotations = { [KUBECTL_RESTARTED_AT]: at };
+    harness.kube.update(set, { spec: { template: { metadata: { annotations } } } });
   }
 }
 
@@ -57,7 +52,7 @@ test("restarts each instance once: the replicas in turn, and the primary after a
 
 test("restarts a single instance on every request, regardless of update.strategy", async () => {
   harness.applySpec({ update: { strategy: "onDelete" } });
-  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  harness.simulateHealthyMembers();
   restart("2026-11-21T12:00:00Z", "shop-1");
   await next();
   await next();

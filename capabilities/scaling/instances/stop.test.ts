@@ -1,7 +1,7 @@
 /** Tests `spec.stopped` with full reconciles. */
 import { beforeEach, describe, expect, test } from "vitest";
 import type { KubeObject } from "../../../lib/kube/objects";
-import { SAMPLE_VOTER_NAMES, ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
+import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
 
 let harness: ClusterTestHarness;
 
@@ -48,8 +48,7 @@ function close(): void {
 }
 
 async function stopped(): Promise<void> {
-  harness.applySpec({ stopped: true });
-  await harness.reconcile();
+  await harness.reconcileSpec({ stopped: true });
   close();
   await harness.reconcile();
   takeDown();
@@ -64,8 +63,7 @@ describe("stopping a cluster", () => {
     await harness.createReadyCluster();
     harness.simulateHealthyMembers(["shop-1", "shop-0", "shop-2"]);
     await harness.reconcile();
-    harness.applySpec({ stopped: true });
-    await harness.reconcile();
+    await harness.reconcileSpec({ stopped: true });
     const stoppedFlags = [...harness.agents.intents.values()].map((intents) => intents.at(-1)?.stopped);
     expect(stoppedFlags).toEqual([true, true, true]);
     expect(sizes()).toEqual({ "shop-0": 1, "shop-1": 1, "shop-2": 1 });
@@ -96,8 +94,7 @@ describe("stopping a cluster", () => {
 
   test("stops the primary last even if it does not close in time", async () => {
     await harness.createReadyCluster();
-    harness.applySpec({ stopped: true });
-    await harness.reconcile();
+    await harness.reconcileSpec({ stopped: true });
     harness.nowMs += 31_000;
     await harness.reconcile();
     expect(sizes()).toEqual({ "shop-0": 1, "shop-1": 0, "shop-2": 0 });
@@ -110,7 +107,7 @@ describe("stopping a cluster", () => {
     await harness.createReadyCluster();
     await stopped();
     const set = harness.kube.find<ScaledStatefulSet>("StatefulSet retail/shop-2")!;
-    harness.kube.put({ ...set, spec: { ...set.spec, replicas: 1 } } as never);
+    harness.kube.update(set, { spec: { replicas: 1 } });
     await harness.reconcile();
     expect(sizes()["shop-2"]).toBe(0);
   });
@@ -126,13 +123,12 @@ describe("stopping a cluster", () => {
 
   test("is not stalled while the last pod terminates", async () => {
     await harness.createReadyCluster({ instances: 1 }, ["shop-0"]);
-    harness.applySpec({ instances: 1, stopped: true });
-    await harness.reconcile();
+    await harness.reconcileSpec({ instances: 1, stopped: true });
     close();
     await harness.reconcile();
     const pod = harness.kube.find("Pod retail/shop-0-0")!;
     const deletionTimestamp = new Date(harness.nowMs + 60_000).toISOString();
-    harness.kube.put({ ...pod, metadata: { ...pod.metadata, deletionTimestamp } });
+    harness.kube.update(pod, { metadata: { deletionTimestamp } });
     harness.agents.members.clear();
     await harness.reconcile();
     expect(waits()).toBe("Stopping the cluster: waiting for shop-0 to shut down.");
@@ -154,13 +150,12 @@ describe("starting a cluster", () => {
   test("starts all members together and becomes Ready without reporting quorum loss", async () => {
     await harness.createReadyCluster();
     await stopped();
-    harness.applySpec({ stopped: false });
-    await harness.reconcile();
+    await harness.reconcileSpec({ stopped: false });
     expect(sizes()).toEqual({ "shop-0": 1, "shop-1": 1, "shop-2": 1 });
     expect(phase()).toBe("Updating");
     expect(waits()).toMatch(/^Starting the cluster\. shop-0: pod does not exist yet/);
     harness.syncStatefulSets();
-    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    harness.simulateHealthyMembers();
     await harness.reconcile();
     expect(phase()).toBe("Ready");
     expect(harness.events("Started")).toEqual(["Started the cluster: shop-0 is accepting writes in term 1."]);
@@ -172,8 +167,7 @@ describe("starting a cluster", () => {
   test("is stalled only if the agents of the new pods stay silent for minutes", async () => {
     await harness.createReadyCluster();
     await stopped();
-    harness.applySpec({ stopped: false });
-    await harness.reconcile();
+    await harness.reconcileSpec({ stopped: false });
     harness.syncStatefulSets();
     await harness.reconcile();
     expect(harness.condition("Stalled").status).toBe("False");
@@ -184,23 +178,19 @@ describe("starting a cluster", () => {
 
   test("restarts the stopped members when a stop is cancelled", async () => {
     await harness.createReadyCluster();
-    harness.applySpec({ stopped: true });
-    await harness.reconcile();
+    await harness.reconcileSpec({ stopped: true });
     close();
     await harness.reconcile();
-    harness.applySpec({ stopped: false });
-    await harness.reconcile();
+    await harness.reconcileSpec({ stopped: false });
     expect(sizes()).toEqual({ "shop-0": 1, "shop-1": 1, "shop-2": 1 });
   });
 
   test("also starts members that were scaled in while stopped, because their votes may be needed", async () => {
     await harness.createReadyCluster();
     await stopped();
-    harness.applySpec({ stopped: true, instances: 1 });
-    await harness.reconcile();
+    await harness.reconcileSpec({ stopped: true, instances: 1 });
     expect(phase()).toBe("Stopped");
-    harness.applySpec({ instances: 1 });
-    await harness.reconcile();
+    await harness.reconcileSpec({ instances: 1 });
     expect(sizes()).toEqual({ "shop-0": 1, "shop-1": 1, "shop-2": 1 });
   });
 });

@@ -61,11 +61,11 @@ test("removes no instances when an edit of the cluster omits the pool's size", a
   const { harness, poolCache } = await createClusterWithPool();
   harness.kube.put(buildReadPool(2));
   poolCache.update(buildReadPool(2));
-  for (let i = 0; i < 3; i += 1) await harness.reconcile();
+  await harness.reconcileTimes(3);
   harness.syncStatefulSets();
   await harness.reconcile();
   harness.applySpec({ readReplicas: [{ name: "eu" }] });
-  for (let i = 0; i < 3; i += 1) await harness.reconcile();
+  await harness.reconcileTimes(3);
   expect(poolOf(harness)).toMatchObject({ instances: 2 });
   expect(harness.listDeleteCalls("StatefulSet")).toEqual([]);
 });

@@ -22,15 +22,15 @@ class ResizableCluster extends ClusterTestHarness {
       const containerStatuses =
         said && before ? before : pod.spec?.containers.map(({ name, resources }) => ({ name, resources }));
       const conditions = said ? [said] : [];
-      this.kube.put({ ...pod, status: { ...pod.status, containerStatuses, conditions } } as Pod);
+      this.kube.putStatus(pod, { ...pod.status, containerStatuses, conditions });
     }
   }
 
   async reconcileTimes(times: number, mysqldBytes = 2 ** 28): Promise<void> {
     for (let i = 0; i < times; i++) {
       this.simulateKubelet();
-      this.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
-      for (const [name, one] of this.agents.members) this.agents.members.set(name, { ...one, mysqldBytes });
+      this.simulateHealthyMembers();
+      this.agents.updateAllMembers({ mysqldBytes });
       await this.reconcile();
     }
   }

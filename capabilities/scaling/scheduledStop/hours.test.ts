@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { API_VERSION } from "../../../api/kinds/names";
-import { ClusterTestHarness, SAMPLE_VOTER_NAMES } from "../../../test/kit/controller/clusterHarness";
+import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
 import { decideOperatingHoursAction, type OperatingHoursInput, type OperatingHoursAction } from "./decide";
 
 const hours = [{ schedule: "0 7 * * 1-5", duration: "12h" }];
@@ -97,14 +97,13 @@ test("stops a cluster in the evening once it is healthy, and starts it in the mo
   await harness.createReadyCluster({ maintenance: { hours } });
   expect(harness.cluster().metadata.annotations).toMatchObject({ "porpoise.dev/hours": "running" });
   at("2026-11-23T19:00:00Z");
-  const ill = harness.agents.members.get("shop-2")!;
-  harness.agents.members.set("shop-2", { ...ill, ready: false });
+  harness.agents.updateMember("shop-2", { ready: false });
   await harness.reconcile();
   expect(isStopped()).toBe(false);
   expect(harness.cluster().status?.pending?.[0]).toContain(
     "Stopping the cluster on schedule: waiting for shop-2",
   );
-  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  harness.simulateHealthyMembers();
   await harness.reconcile();
   expect(isStopped()).toBe(true);
   at("2026-11-24T07:00:00Z");

@@ -3,7 +3,7 @@
  * of the sweep, the storage driver, the kubelets and the agents' disk measurements.
  */
 import { expect, test } from "vitest";
-import type { KubeObject, Pod } from "../../../lib/kube/objects";
+import type { Pod } from "../../../lib/kube/objects";
 import { ClusterTestHarness, SAMPLE_VOTER_NAMES } from "../../../test/kit/controller/clusterHarness";
 import type { ReconcileResult } from "../../core/queue/queue";
 import type { VolumeClaim } from "./volume";
@@ -55,7 +55,7 @@ class FullCluster extends ClusterTestHarness {
       this.requestedAtByClaim.set(claim.metadata.name, since);
       if (this.seconds < since + STORAGE_S) continue;
       const conditions = [{ type: "FileSystemResizePending", status: "True" }];
-      this.kube.put({ ...claim, status: { ...claim.status, conditions } } as KubeObject);
+      this.kube.putStatus(claim, { ...claim.status, conditions });
       this.nextReconcileSeconds = this.seconds + 1; // The watch triggers a reconcile.
     }
   }
@@ -69,7 +69,7 @@ class FullCluster extends ClusterTestHarness {
       if (!isChanged && this.seconds % NODE_S !== 0) continue;
       const claim = this.claims().find(({ metadata }) => metadata.name === `data-${name}`);
       if (!claim?.status?.conditions) continue;
-      this.kube.put({ ...claim, status: { capacity: claim.spec?.resources?.requests } } as KubeObject);
+      this.kube.putStatus(claim, { capacity: claim.spec?.resources?.requests });
     }
   }
 

@@ -28,7 +28,7 @@ class ClusterWithProtectedClaims extends VolumeTestHarness {
       if (ref.kind !== "PersistentVolumeClaim" || !claim) return remove(ref, uid);
       this.deletedClaims.push(ref.name);
       const deletionTimestamp = new Date(this.nowMs).toISOString();
-      this.kube.put({ ...claim, metadata: { ...claim.metadata, deletionTimestamp } });
+      this.kube.update(claim, { metadata: { deletionTimestamp } });
     };
   }
 
@@ -59,11 +59,7 @@ class ClusterWithProtectedClaims extends VolumeTestHarness {
   override refreshMemberStatuses(): void {
     super.refreshMemberStatuses();
     const [totalBytes, ownBytes] = [200 * 2 ** 30, this.dataGib * 2 ** 30];
-    for (const [name, member] of this.agents.members)
-      this.agents.members.set(name, {
-        ...member,
-        disk: { totalBytes, freeBytes: totalBytes - ownBytes, ownBytes },
-      });
+    this.agents.updateAllMembers({ disk: { totalBytes, freeBytes: totalBytes - ownBytes, ownBytes } });
   }
 }
 
@@ -91,8 +87,7 @@ test("deletes no claim while an instance is unhealthy, and reports the wait", as
   await harness.createReadyCluster(spec("slow"));
   harness.applySpec(spec("fast"));
   harness.refreshMemberStatuses();
-  const silent = harness.agents.members.get("shop-1")!;
-  harness.agents.members.set("shop-1", { ...silent, ready: false, phase: "is cloning" });
+  harness.agents.updateMember("shop-1", { ready: false, phase: "is cloning" });
   for (let run = 0; run < 8; run++) {
     await harness.reconcile();
     harness.syncStatefulSets();
@@ -113,11 +108,7 @@ test("removing the class cancels a move and restores the volume templates", asyn
   await harness.createReadyCluster({});
   harness.applySpec(spec("fast"));
   harness.refreshMemberStatuses();
-  harness.agents.members.set("shop-1", {
-    ...harness.agents.members.get("shop-1"),
-    ready: false,
-    phase: "is cloning",
-  });
+  harness.agents.updateMember("shop-1", { ready: false, phase: "is cloning" });
   for (let run = 0; run < 8; run++) {
     await harness.reconcile();
     harness.syncStatefulSets();
@@ -135,7 +126,7 @@ test("leaves a volume that was manually created on another StorageClass", async 
   const harness = new ClusterWithProtectedClaims();
   await harness.createReadyCluster(spec("slow"));
   const claim = harness.claim("shop-1") as Claim;
-  harness.kube.put({ ...claim, spec: { ...claim.spec, storageClassName: "other" } } as KubeObject);
+  harness.kube.update(claim, { spec: { storageClassName: "other" } });
   await harness.settle();
   expect(harness.deletedClaims).toEqual([]);
   expect(

@@ -1,7 +1,7 @@
 /** Mistakes in spec.storage destroy nothing, corrections recover, and replacements keep to the plan. */
 import { describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
-import { describeObjectRef, type KubeObject, type Pod } from "../../../lib/kube/objects";
+import { describeObjectRef, type Pod } from "../../../lib/kube/objects";
 import { KubeError, type KubeDeleteOptions } from "../../../lib/kube/port";
 import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 import { VolumeTestHarness } from "../../../test/kit/controller/volumeHarness";
@@ -35,13 +35,13 @@ class ProvisionedCluster extends VolumeTestHarness {
       allowVolumeExpansion: true,
       volumeBindingMode,
       reclaimPolicy,
-    } as KubeObject);
+    });
   }
 
   setQuota(key: string, hard: string, used: string): void {
     const status = { hard: { [key]: hard }, used: { [key]: used } };
     const metadata = { name: "disks", namespace: "retail" };
-    this.kube.put({ apiVersion: "v1", kind: "ResourceQuota", metadata, status } as KubeObject);
+    this.kube.put({ apiVersion: "v1", kind: "ResourceQuota", metadata, status });
   }
 
   findClaim = (name: string) => this.kube.find<VolumeClaim>(`${PVC} retail/${name}`);
@@ -77,10 +77,7 @@ class ProvisionedCluster extends VolumeTestHarness {
         (name) => this.findClaim(name)?.status?.phase === "Bound",
       );
       const containerStatuses = pod.spec?.containers.map(({ name, resources }) => ({ name, resources }));
-      this.kube.put({
-        ...pod,
-        status: { ...pod.status, containerStatuses, phase: runs ? "Running" : "Pending" },
-      } as Pod);
+      this.kube.putStatus(pod, { ...pod.status, containerStatuses, phase: runs ? "Running" : "Pending" });
     }
   }
 

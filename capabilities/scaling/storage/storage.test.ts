@@ -58,8 +58,7 @@ class StorageTestCluster extends ClusterTestHarness {
 
   /** Leaves the cluster without a primary or any ready member. */
   stopAllMembers(): void {
-    for (const [name, member] of this.agents.members)
-      this.agents.members.set(name, { ...member, role: "replica", ready: false, mysqld: "down" });
+    this.agents.updateAllMembers({ role: "replica", ready: false, mysqld: "down" });
   }
 
   volumes() {
@@ -79,7 +78,7 @@ describe("expansion by spec.storage.size", () => {
   test("expands all volumes online without restarting pods, and reports progress", async () => {
     const harness = await startCluster();
     harness.applySpec({ storage: { size: "20Gi" } });
-    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    harness.simulateHealthyMembers();
     await harness.reconcile();
     expect(harness.requestedSizes()).toEqual(["20Gi", "20Gi", "20Gi"]);
     expect(harness.volumes()?.[2]).toBe("shop-2 10Gi 20Gi the storage driver to expand the volume");
@@ -97,7 +96,7 @@ describe("expansion by spec.storage.size", () => {
     const harness = await startCluster();
     harness.kube.rejectedClaims.add("data-shop-1-0");
     harness.applySpec({ storage: { size: "20Gi" } });
-    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    harness.simulateHealthyMembers();
     await harness.reconcile();
     expect(harness.requestedSizes()).toEqual(["20Gi", "10Gi", "20Gi"]);
     harness.expandVolumes();
@@ -113,7 +112,7 @@ describe("expansion by spec.storage.size", () => {
   test("expands the volume of an instance whose agent is unresponsive", async () => {
     const harness = await startCluster();
     harness.applySpec({ storage: { size: "20Gi" } });
-    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    harness.simulateHealthyMembers();
     harness.agents.members.delete("shop-2");
     await harness.reconcile();
     expect(harness.requestedSizes()).toEqual(["20Gi", "20Gi", "20Gi"]);
@@ -139,8 +138,7 @@ describe("expansion by autoGrow", () => {
     await harness.reconcile();
     expect(harness.requestedSizes()).toEqual(["12Gi", "10Gi", "10Gi"]);
     harness.expandVolumes();
-    await harness.reconcile();
-    await harness.reconcile();
+    await harness.reconcileTimes(2);
     expect(harness.requestedSizes()[0]).toBe("12Gi");
     harness.fill({ "shop-0": 11 }, 12);
     await harness.reconcile();
@@ -176,8 +174,7 @@ describe("expansion by autoGrow", () => {
 
   test("is the only expansion that a paused cluster performs", async () => {
     const harness = await startCluster();
-    harness.applySpec({ storage: { size: "20Gi" }, paused: true });
-    await harness.reconcile();
+    await harness.reconcileSpec({ storage: { size: "20Gi" }, paused: true });
     expect(harness.requestedSizes()).toEqual(["10Gi", "10Gi", "10Gi"]);
   });
 
@@ -199,7 +196,7 @@ describe("volume claim templates", () => {
   test("are updated by recreating one StatefulSet at a time, without deleting pods", async () => {
     const harness = await startCluster();
     harness.applySpec({ storage: { size: "20Gi" } });
-    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    harness.simulateHealthyMembers();
     await harness.reconcile();
     expect(harness.kube.calls.filter((call) => call.startsWith("release "))).toEqual([]);
     harness.expandVolumes();
@@ -228,10 +225,10 @@ describe("volume claim templates", () => {
       metadata: { ownerReferences: [{ kind: "StatefulSet", name: "shop-0" }] },
     });
     harness.applySpec({ deletion, storage: { size: "20Gi" } });
-    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    harness.simulateHealthyMembers();
     await harness.reconcile();
     harness.expandVolumes();
-    for (let run = 0; run < 5; run++) await harness.reconcile();
+    await harness.reconcileTimes(5);
     expect(harness.kube.calls.filter((call) => call.startsWith("release "))).toEqual([]);
     expect(harness.requestedSizes()).toEqual(["20Gi", "20Gi", "20Gi"]);
     await harness.kube.patch(ref, { metadata: { ownerReferences: null } });
@@ -246,8 +243,7 @@ describe("volume claim templates", () => {
     await harness.reconcile();
     harness.expandVolumes();
     await harness.reconcile();
-    harness.applySpec({ ...spec, instances: 5 });
-    await harness.reconcile();
+    await harness.reconcileSpec({ ...spec, instances: 5 });
     expect(size(harness, "shop-4")).toBe("13Gi");
   });
 });

@@ -2,7 +2,7 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import { validateCatalogImage } from "../../../api/mysql/catalog";
 import { buildSampleCluster } from "../../../test/kit/controller/fakes";
-import { ClusterTestHarness, SAMPLE_VOTER_NAMES } from "../../../test/kit/controller/clusterHarness";
+import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
 import { resolvePatchUpgradeImage } from "./desiredImage";
 
 let harness: ClusterTestHarness;
@@ -12,12 +12,7 @@ beforeEach(() => {
 });
 
 const putCatalog = (data: object, namespace = "retail"): void =>
-  harness.kube.put({
-    apiVersion: "v1",
-    kind: "ConfigMap",
-    metadata: { name: "mysql", namespace },
-    data,
-  } as never);
+  harness.kube.putAt(`ConfigMap ${namespace}/mysql`, { data });
 
 /** Lists the distinct images of the StatefulSets. */
 const images = (): unknown[] => {
@@ -30,15 +25,14 @@ const images = (): unknown[] => {
 async function reconcileTimes(times: number): Promise<void> {
   for (let run = 0; run < times; run++) {
     harness.syncStatefulSets();
-    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    harness.simulateHealthyMembers();
     await harness.reconcile();
   }
 }
 
 test("a new cluster starts with the catalog's image and is updated when the catalog changes", async () => {
   putCatalog({ "9.7": "corp/mysql:9.7.4" });
-  harness.kube.put(buildSampleCluster({ imageCatalog: "mysql" }));
-  await harness.reconcile();
+  await harness.createCluster({ imageCatalog: "mysql" });
   expect(images()).toEqual([]);
   await harness.reconcile();
   expect(images()).toEqual(["corp/mysql:9.7.4"]);
@@ -53,8 +47,7 @@ test("a new cluster starts with the catalog's image and is updated when the cata
 describe("catalogs of the same name in both namespaces", () => {
   const [SHARED, LOCAL] = ["all/mysql:9.7.4", "own/mysql:9.7.4"];
   const start = async (...args: Parameters<typeof buildSampleCluster>) => {
-    harness.kube.put(buildSampleCluster(...args));
-    await harness.reconcile();
+    await harness.createCluster(...args);
     await reconcileTimes(4);
   };
   /** The annotation that release 0.3.0 wrote. */
@@ -121,8 +114,7 @@ test.each([
   ["the image has a mutable tag", { "9.7": "corp/mysql:latest" }, /uses the mutable tag latest/],
 ])("creates no pods and reports Stalled when %s", async (_, data, message) => {
   if (data) putCatalog(data);
-  harness.kube.put(buildSampleCluster({ imageCatalog: "mysql" }));
-  await harness.reconcile();
+  await harness.createCluster({ imageCatalog: "mysql" });
   expect(images()).toEqual([]);
   expect(harness.condition("Stalled")).toMatchObject({
     reason: "ImagePull",
@@ -132,8 +124,7 @@ test.each([
 
 test("a cluster keeps its image while another cluster is ahead of it in the update order", async () => {
   putCatalog({ "9.7": "corp/mysql:9.7.4" });
-  harness.kube.put(buildSampleCluster({ imageCatalog: "mysql" }));
-  await harness.reconcile();
+  await harness.createCluster({ imageCatalog: "mysql" });
   await reconcileTimes(3);
   const { metadata, spec, status } = harness.cluster();
   harness.kube.put({
@@ -167,8 +158,7 @@ describe("maintenance.upgrade: patch", () => {
   test("a catalog update waits for the maintenance window", async () => {
     putCatalog({ "9.7": "corp/mysql:9.7.4" });
     const maintenance = { windows: [{ schedule: "0 3 * * *", duration: "2h" }], upgrade: "patch" } as const;
-    harness.kube.put(buildSampleCluster({ imageCatalog: "mysql", maintenance }));
-    await harness.reconcile();
+    await harness.createCluster({ imageCatalog: "mysql", maintenance });
     await reconcileTimes(3);
     putCatalog({ "9.7": "corp/mysql:9.7.5" });
     await reconcileTimes(2);

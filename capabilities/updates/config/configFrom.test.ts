@@ -1,9 +1,7 @@
 /** Tests `spec.configFrom`, including files that change, contain invalid lines or are deleted. */
 import { beforeEach, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
-import type { KubeObject } from "../../../lib/kube/objects";
-import { buildSampleCluster } from "../../../test/kit/controller/fakes";
-import { ClusterTestHarness, SAMPLE_VOTER_NAMES } from "../../../test/kit/controller/clusterHarness";
+import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
 import { reviewClusterChange, validateCluster } from "../../../webhooks/mysqlcluster/validate";
 import { formatAdmissionDenial } from "../../../api/kinds/problem";
 
@@ -19,7 +17,7 @@ beforeEach(() => {
 });
 
 const put = (kind: string, name: string, data: object): void =>
-  harness.kube.put({ apiVersion: "v1", kind, metadata: { name, namespace: "retail" }, data } as KubeObject);
+  harness.kube.put({ apiVersion: "v1", kind, metadata: { name, namespace: "retail" }, data });
 const putTuningConfigMap = (...lines: readonly string[]): void =>
   put("ConfigMap", "tuning", { "my.cnf": ["[mysqld]", ...lines].join("\r\n") });
 const putOptionSecret = (text: string): void =>
@@ -76,8 +74,7 @@ test("invalid lines of an option file are ignored and reported, and the other li
 });
 
 test("a new cluster waits for a missing option file, and a running cluster keeps the file's last options", async () => {
-  harness.kube.put(buildSampleCluster(SPEC));
-  await harness.reconcile();
+  await harness.createCluster(SPEC);
   expect(harness.kube.all("StatefulSet")).toEqual([]);
   expect(harness.condition("Stalled")).toMatchObject({
     status: "True",
@@ -86,7 +83,7 @@ test("a new cluster waits for a missing option file, and a running cluster keeps
   });
   await ready();
   harness.kube.objects.delete("ConfigMap retail/tuning");
-  for (let i = 0; i < 3; i += 1) await harness.reconcile();
+  await harness.reconcileTimes(3);
   expect(effective()).toMatchObject({ max_connections: "400", innodb_page_cleaners: "2" });
   expect(harness.listDeleteCalls("Pod")).toEqual([]);
   expect(harness.condition("ConfigApplied")).toMatchObject({
@@ -95,7 +92,7 @@ test("a new cluster waits for a missing option file, and a running cluster keeps
       "ConfigMap tuning does not exist: the options that were last read remain in effect. Add it, or remove it from spec.configFrom.",
   });
   harness.applySpec({ config: { wait_timeout: 60 } });
-  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  harness.simulateHealthyMembers();
   await harness.reconcile();
   expect(effective()).toMatchObject({ max_connections: "100", wait_timeout: "60" });
 });
@@ -131,8 +128,7 @@ const findDenial = (spec: MySQLClusterSpec) =>
 async function expectAcceptedWithoutRestart(spec: MySQLClusterSpec): Promise<void> {
   harness.dependencies = { ...harness.dependencies, validate: validateCluster };
   expect(findDenial(spec)).toBeUndefined();
-  harness.applySpec(spec);
-  await harness.reconcile();
+  await harness.reconcileSpec(spec);
   expect(harness.condition("Stalled")).toMatchObject({ status: "False" });
   expect(harness.listDeleteCalls("Pod")).toEqual([]);
 }

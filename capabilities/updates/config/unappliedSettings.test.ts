@@ -40,7 +40,7 @@ test("a newly reserved option is reported on an existing cluster and rejected on
 test("removing a reserved option restarts no instance", async () => {
   await harness.createReadyCluster(OLD);
   harness.applySpec({ config: { max_connections: 77 } });
-  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  harness.simulateHealthyMembers();
   await harness.reconcile();
   expect(harness.condition("ConfigApplied")).toMatchObject({ status: "True" });
   expect(harness.listDeleteCalls("Pod")).toEqual([]);
@@ -96,8 +96,7 @@ test("reports a group's transaction size limit that an older agent skips, with t
   expect(harness.condition("ConfigApplied").message).toMatch(
     /^group_replication_transaction_size_limit .*update.agent: now/,
   );
-  for (const [name, member] of harness.agents.members)
-    harness.agents.members.set(name, { ...member, agentVersion: "0.4.0" });
+  harness.agents.updateAllMembers({ agentVersion: "0.4.0" });
   await harness.reconcile();
   expect(harness.condition("ConfigApplied")).toMatchObject({ status: "True" });
 });

@@ -15,7 +15,7 @@ describe("rolling restart", () => {
     await harness.createReadyCluster();
     harness.kube.calls.length = 0;
     harness.applySpec({ resources: { requests: { memory: "2Gi" } } });
-    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    harness.simulateHealthyMembers();
     await harness.reconcile();
     expect(podNames()).toEqual([]); // Kubernetes does not know the template yet.
     expect(harness.cluster().status).toMatchObject({ phase: "Updating", rollout: { updated: 0, total: 3 } });
@@ -47,7 +47,7 @@ describe("rolling restart", () => {
   test("sizes online options for the current pod's memory, not for the memory after the restart", async () => {
     await harness.createReadyCluster();
     harness.applySpec({ resources: { requests: { memory: "8Gi" } } });
-    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    harness.simulateHealthyMembers();
     await harness.reconcile();
     const last = [...harness.agents.intents.values()].map((intents) => intents.at(-1)?.onlineConfig);
     const pools = last.map((config) => config?.["innodb_buffer_pool_size"]);
@@ -56,8 +56,7 @@ describe("rolling restart", () => {
 
   test("reports a rejected switchover and does not restart the primary", async () => {
     await harness.createReadyCluster({ instances: 1, config: { innodb_page_cleaners: 1 } }, ["shop-0"]);
-    harness.applySpec({ instances: 2 });
-    await harness.reconcile();
+    await harness.reconcileSpec({ instances: 2 });
     harness.syncStatefulSets();
     harness.simulateHealthyMembers(["shop-0", "shop-1"]);
     await harness.reconcile();
@@ -83,7 +82,7 @@ describe("rolling restart", () => {
   test("with onDelete, reports the pending restarts, restarts nothing and stays Ready", async () => {
     await harness.createReadyCluster();
     harness.applySpec({ image: "other", update: { strategy: "onDelete" } });
-    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    harness.simulateHealthyMembers();
     await harness.reconcile();
     harness.syncStatefulSets();
     await harness.reconcile();
@@ -109,7 +108,7 @@ test.each([
   const runsOld = (...names: string[]) =>
     SAMPLE_VOTER_NAMES.forEach((name) => {
       const sha256 = names.includes(name) ? "old" : "new";
-      harness.agents.members.set(name, { ...harness.agents.members.get(name)!, bundle: { sha256 } });
+      harness.agents.updateMember(name, { bundle: { sha256 } });
     });
   for (const left of [["shop-0", "shop-1", "shop-2"], ["shop-0", "shop-1"], ["shop-0"], []]) {
     runsOld(...left);

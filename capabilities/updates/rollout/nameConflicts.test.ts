@@ -3,7 +3,7 @@
  * object are unaffected.
  */
 import { beforeEach, expect, test } from "vitest";
-import { SAMPLE_VOTER_NAMES, ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
+import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
 
 let harness: ClusterTestHarness;
 
@@ -27,7 +27,7 @@ async function changeSpecWithConflict(
   harness.kube.put({ apiVersion: "v1", kind: "Service", metadata });
   harness.nowMs += 30_000;
   harness.applySpec({ readReplicas, ...change });
-  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  harness.simulateHealthyMembers();
   await harness.reconcile();
   harness.syncStatefulSets();
 }
@@ -83,8 +83,7 @@ test("a blocked pool does not prevent agent updates", async () => {
     before: { update },
     change: { update, readReplicas: [{ name: "eu", resources }] },
   });
-  for (const [name, member] of harness.agents.members)
-    harness.agents.members.set(name, { ...member, bundle: { sha256: "old" } });
+  harness.agents.updateAllMembers({ bundle: { sha256: "old" } });
   harness.dependencies = { ...harness.dependencies, bundle: { code: Buffer.from("agent"), sha256: "new" } };
   await harness.reconcile();
   expect(restarted()).toEqual([]);

@@ -28,7 +28,7 @@ async function changeImage(update: Update): Promise<void> {
   await harness.createReadyCluster({ update });
   harness.nowMs += 3_600_000;
   harness.applySpec({ update, image: "other" });
-  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  harness.simulateHealthyMembers();
   await harness.reconcile();
 }
 

@@ -62,8 +62,7 @@ class ScheduledCluster extends OperationTestHarness {
     this.restartController();
     this.syncStatefulSets();
     await this.patchPod(`${instance}-0`, { status: { phase: "Pending", conditions: [] } });
-    await this.reconcile();
-    await this.reconcile();
+    await this.reconcileTimes(2);
     return this.findPod(`${instance}-0`)!;
   }
 

@@ -11,8 +11,7 @@ test("spec.readOnly is applied by a switchover without restarts, and is shown in
   await harness.createReadyCluster();
   harness.applySpec({ readOnly: true });
   harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { refusesWrites: false });
-  await harness.reconcile();
-  await harness.reconcile();
+  await harness.reconcileTimes(2);
   expect(new Set(harness.agents.requests)).toEqual(new Set(["transfer shop-0"]));
   expect([...harness.agents.intents.values()].map((all) => all.at(-1)?.readOnly)).toEqual([true, true, true]);
   harness.simulateHealthyMembers(["shop-1", "shop-0", "shop-2"], { refusesWrites: true });

@@ -1,5 +1,6 @@
 /** The in-memory API server of all controller tests, with UIDs, generations, finalizers and server-side apply. */
 import { isDeepStrictEqual } from "node:util";
+import { API_VERSION } from "../../../api/kinds/names";
 import {
   describeObjectRef,
   toObjectRef,
@@ -59,6 +60,18 @@ export class FakeKube implements KubeClient {
    */
   put<T extends KubeObject>(object: T): void {
     this.storeNewVersion(object);
+  }
+
+  /** Stores a core or Porpoise object under a key such as "Secret retail/login". */
+  putAt(key: string, fields: object = {}): void {
+    const [kind = "", namespace, name = ""] = key.split(/[ /]/);
+    const apiVersion = kind.startsWith("MySQL") ? API_VERSION : "v1";
+    this.put({ apiVersion, kind, metadata: { name, namespace }, ...fields });
+  }
+
+  /** Replaces an object's status. */
+  putStatus(object: KubeObject, status: unknown): void {
+    this.put({ ...object, status });
   }
 
   /** Applies a merge patch without admission. */

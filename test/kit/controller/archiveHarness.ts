@@ -29,17 +29,12 @@ export class ArchiveTestHarness extends BackupTestHarness {
     if (!deployment) return;
     const { labels = {}, annotations = {} } = deployment.spec?.template.metadata ?? {};
     const metadata = { name: `shop-archive-${++this.podCounter}`, namespace: "retail", labels, annotations };
-    this.kube.put({ apiVersion: "v1", kind: "Pod", metadata, status } as KubeObject);
+    this.kube.put({ apiVersion: "v1", kind: "Pod", metadata, status });
   }
 
   /** Simulates the archiver publishing its state in a pod annotation. */
   reportArchiveState(state: Partial<ArchiveState>): void {
-    const pod = this.pod()!;
-    const at = new Date(this.nowMs).toISOString();
-    const annotations = {
-      ...pod.metadata.annotations,
-      [ARCHIVE_ANNOTATION]: JSON.stringify({ at, bytes: 1, ...state }),
-    };
-    this.kube.put({ ...pod, metadata: { ...pod.metadata, annotations } });
+    const text = JSON.stringify({ at: new Date(this.nowMs).toISOString(), bytes: 1, ...state });
+    this.kube.update(this.pod()!, { metadata: { annotations: { [ARCHIVE_ANNOTATION]: text } } });
   }
 }

@@ -68,6 +68,22 @@ export class ClusterTestHarness {
     return reconcileCluster(this.dependencies, "retail/shop");
   }
 
+  async reconcileTimes(count: number): Promise<void> {
+    for (let run = 0; run < count; run++) await this.reconcile();
+  }
+
+  /** Creates the cluster and reconciles once. */
+  async createCluster(...parts: Parameters<typeof buildSampleCluster>): Promise<void> {
+    this.kube.put(buildSampleCluster(...parts));
+    await this.reconcile();
+  }
+
+  /** Changes the spec and reconciles once. */
+  async reconcileSpec(spec: MySQLClusterSpec): Promise<void> {
+    this.applySpec(spec);
+    await this.reconcile();
+  }
+
   cluster(): MySQLCluster {
     return this.kube.find<MySQLCluster>("MySQLCluster retail/shop")!;
   }
@@ -85,8 +101,7 @@ export class ClusterTestHarness {
   /** Returns the messages of the events with the given reason. */
   events(wanted: string): string[] {
     return this.kube
-      .all("Event")
-      .map((event) => event as unknown as { reason: string; message: string })
+      .all<KubeObject & { reason: string; message: string }>("Event")
       .filter(({ reason }) => reason === wanted)
       .map(({ message }) => message);
   }
@@ -131,7 +146,10 @@ export class ClusterTestHarness {
    * Makes every member in the spec respond. `names` are the voters. The first is the primary and publishes
    * its EndpointSlice.
    */
-  simulateHealthyMembers(names: readonly string[], more: Partial<MemberStatus> = {}): void {
+  simulateHealthyMembers(
+    names: readonly string[] = SAMPLE_VOTER_NAMES,
+    more: Partial<MemberStatus> = {},
+  ): void {
     const { agents } = this;
     const [primary = ""] = names;
     const voters = names.map((name) => `${name}.1`);
@@ -154,12 +172,10 @@ export class ClusterTestHarness {
     spec: MySQLClusterSpec = {},
     voters: readonly string[] = SAMPLE_VOTER_NAMES,
   ): Promise<void> {
-    this.kube.put(buildSampleCluster(spec));
-    await this.reconcile();
+    await this.createCluster(spec);
     this.syncStatefulSets();
     this.simulateHealthyMembers(voters);
-    await this.reconcile();
-    await this.reconcile();
+    await this.reconcileTimes(2);
     expect(this.cluster().status?.phase).toBe("Ready");
   }
 

@@ -110,6 +110,14 @@ export class FakeAgents implements AgentClient {
   /** The response to a switchover request. */
   switchoverResponse: SwitchoverResponse = { accepted: true, term: 1 };
 
+  updateMember(name: string, change: Partial<MemberStatus>): void {
+    this.members.set(name, { ...this.members.get(name)!, ...change });
+  }
+
+  updateAllMembers(change: Partial<MemberStatus>): void {
+    for (const name of this.members.keys()) this.updateMember(name, change);
+  }
+
   async status({ host }: AgentAddress, credentials: AgentTlsCredentials): Promise<MemberStatus> {
     if (credentials.key === "") throw new Error("no key");
     const found =

@@ -37,12 +37,8 @@ export class JobTestHarness extends ClusterTestHarness {
 
   /** Simulates the Job publishing its progress in a pod annotation. */
   reportJobProgress(job: string, progress: JobProgress): void {
-    const pod = this.findJobPod(job)!;
-    const annotations = {
-      ...pod.metadata.annotations,
-      "porpoise.dev/progress": JSON.stringify(progress),
-    };
-    this.kube.put({ ...pod, metadata: { ...pod.metadata, annotations } });
+    const annotations = { "porpoise.dev/progress": JSON.stringify(progress) };
+    this.kube.update(this.findJobPod(job)!, { metadata: { annotations } });
   }
 
   /** Terminates the Job's container, with `result` as its termination message if given. */
@@ -53,7 +49,7 @@ export class JobTestHarness extends ClusterTestHarness {
       phase: exitCode === 0 ? "Succeeded" : "Failed",
       containerStatuses: [{ name: "backup", state: { terminated } }],
     };
-    this.kube.put({ ...this.findJobPod(job)!, status });
+    this.kube.putStatus(this.findJobPod(job)!, status);
   }
 
   getJobConfig({ spec }: Job): Readonly<Record<string, unknown>> {

@@ -2,7 +2,6 @@
 import type { MySQLOperation, MySQLOperationSpec } from "../../../api/kinds/mysqloperation";
 import { API_VERSION } from "../../../api/kinds/names";
 import type { SchemaCheckResult } from "../../../api/wire/upgradeCheck";
-import { KubeObjectApplier } from "../../../lib/kube/apply";
 import { SAMPLE_VOTER_NAMES, createFakeControllerDependencies } from "./clusterHarness";
 import { JobTestHarness } from "./jobHarness";
 import { createTestReconcilers } from "./reconcilers";
@@ -29,7 +28,6 @@ export class OperationTestHarness extends JobTestHarness {
       reconcilers: createTestReconcilers({
         operations: { openRecords: this.openOperations, validate, procedures: this.procedures },
       }),
-      applier: new KubeObjectApplier(this.kube, () => this.nowMs),
     };
   }
 
@@ -81,7 +79,7 @@ export class OperationTestHarness extends JobTestHarness {
 
   cancel(name: string): void {
     const operation = this.getOperation(name)!;
-    this.kube.put({ ...operation, spec: { ...operation.spec, cancel: true } } as MySQLOperation);
+    this.kube.update(operation, { spec: { cancel: true } });
   }
 
   /** Lets the upgrade check's new Jobs finish, by default without findings. */

@@ -103,8 +103,7 @@ export class RestoreTestHarness extends BackupTestHarness {
 
   /** Makes all members report that they are closed to clients and that none is the primary. */
   closeMembers(): void {
-    for (const [name, status] of this.agents.members)
-      this.agents.members.set(name, { ...status, role: "replica", ready: false, closed: true });
+    this.agents.updateAllMembers({ role: "replica", ready: false, closed: true });
   }
 
   /** Makes all members report that they are open again, with the given primary. */

@@ -65,31 +65,23 @@ export class SiteAccountsHarness {
 
   /** `key` has the form "MySQLUser east/api". */
   apply(key: string, spec: object = {}): void {
-    const [kind, namespace, name] = key.split(/[ /]/);
-    const creationTimestamp = this.now.toISOString();
+    const [kind = "", namespace, name = ""] = key.split(/[ /]/);
     const metadata = {
       name,
       namespace,
       uid: key,
-      generation: 1,
-      creationTimestamp,
+      creationTimestamp: this.now.toISOString(),
       finalizers: [CLEANUP_FINALIZER],
     };
-    this.kube.put({
-      apiVersion: "porpoise.dev/v1",
-      kind,
-      metadata,
-      spec: { cluster: "shop", ...spec },
-    } as AccountResource);
+    this.kube.put({ apiVersion: "porpoise.dev/v1", kind, metadata, spec: { cluster: "shop", ...spec } });
   }
 
   delete(key: string): void {
-    const stored = this.find(key)!;
-    this.kube.put({ ...stored, metadata: { ...stored.metadata, deletionTimestamp: this.now.toISOString() } });
+    this.kube.remove(this.find(key)!);
   }
 
   putSecret(qualifiedName: string, values: Readonly<Record<string, string>>, user?: string): void {
-    const [namespace, name] = qualifiedName.split("/");
+    const [namespace, name = ""] = qualifiedName.split("/");
     const data = Object.fromEntries(Object.entries(values).map(([key, value]) => [key, btoa(value)]));
     const labels = user === undefined ? {} : { [LABEL.user]: user };
     this.kube.put({
@@ -97,7 +89,7 @@ export class SiteAccountsHarness {
       kind: "Secret",
       metadata: { name, namespace, labels },
       data,
-    } as Secret);
+    });
   }
 
   /** Returns "" if the Secret or the key does not exist. */

@@ -21,10 +21,7 @@ export class VolumeTestHarness extends OperationTestHarness {
   deleteVolumes(...names: readonly string[]): void {
     for (const name of names) {
       const claim = this.claim(name)!;
-      this.kube.put({
-        ...claim,
-        metadata: { ...claim.metadata, deletionTimestamp: "2026-11-21T12:00:00Z" },
-      });
+      this.kube.update(claim, { metadata: { deletionTimestamp: "2026-11-21T12:00:00Z" } });
     }
   }
 

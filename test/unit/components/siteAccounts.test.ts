@@ -3,7 +3,6 @@ import { beforeEach, describe, expect, test } from "vitest";
 import { isOwnedBy } from "../../../agent/accounts/users/ownership";
 import { matchesPasswordHash } from "../../../api/mysql/passwordHash";
 import type { DesiredUser } from "../../../api/wire/users";
-import type { AccountResource } from "../../../capabilities/accounts/users/resources";
 import { AgentTooOldError } from "../../../lib/agentClient/client";
 import { toObjectRef } from "../../../lib/kube/objects";
 import { buildRemoteClusterRef } from "../../kit/controller/remoteSites";
@@ -227,10 +226,7 @@ describe("tenants", () => {
     async (replicatedFrom) => {
       await declare(false, "a/api", "b/api");
       await promote("west");
-      harness.kube.put({
-        ...harness.find("MySQLUser b/api"),
-        status: { counterpart: "a/api", replicatedFrom },
-      } as AccountResource);
+      harness.kube.putStatus(harness.find("MySQLUser b/api"), { counterpart: "a/api", replicatedFrom });
       await settle();
       expect(mysql.get("api")?.owner).toBe("a/api");
     },

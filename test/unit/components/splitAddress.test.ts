@@ -39,7 +39,7 @@ test.each(["router", "proxysql"] as const)(
 
 test("the split URLs follow the password, and avoid an unrelated Service with the cluster's name", async () => {
   const harness = new ClusterTestHarness();
-  harness.kube.put({ apiVersion: "v1", kind: "Service", metadata: { name: "shop", namespace: "retail" } });
+  harness.kube.putAt("Service retail/shop");
   await harness.createReadyCluster(ROUTER);
   const ref = { apiVersion: "v1", kind: "Secret", namespace: "retail", name: "shop-app" };
   await harness.kube.patch(ref, { data: { password: btoa("new") } });

@@ -9,6 +9,7 @@ import { API_VERSION } from "../../../api/kinds/names";
 import type { MySQLCluster, MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import { formatAdmissionWarnings } from "../../../api/kinds/problem";
 import { reviewClusterChange } from "../../../webhooks/mysqlcluster/validate";
+import { merge } from "../../kit/controller/mergePatch";
 
 const ROOT = join(__dirname, "../../..");
 const text = readFileSync(join(ROOT, "docs/changes.md"), "utf8");
@@ -28,16 +29,6 @@ const shop: MySQLCluster = {
   },
 };
 
-function applyMergePatch(target: unknown, patch: unknown): unknown {
-  if (typeof patch !== "object" || patch === null || Array.isArray(patch)) return patch;
-  const result: Record<string, unknown> = { ...(target as Record<string, unknown> | undefined) };
-  for (const [key, value] of Object.entries(patch)) {
-    if (value === null) delete result[key];
-    else result[key] = applyMergePatch(result[key], value);
-  }
-  return result;
-}
-
 const EXAMPLE = /\$ kubectl patch mysql shop --dry-run=server --type=merge -p '(.*)'\n((?:Warning: .*\n)*)/g;
 const examples = [...text.matchAll(EXAMPLE)].map(([, patch = "", warnings = ""]) => ({ patch, warnings }));
 
@@ -45,7 +36,7 @@ test("docs/changes.md has five plan examples", () => expect(examples).toHaveLeng
 
 test.each(examples)("the documented plan matches admission's for $patch", ({ patch, warnings }) => {
   const { spec } = JSON.parse(patch) as { spec: MySQLClusterSpec };
-  const next = { ...shop, spec: applyMergePatch(shop.spec, spec) as MySQLClusterSpec };
+  const next = { ...shop, spec: merge(shop.spec, spec) };
   const planLines = formatAdmissionWarnings(reviewClusterChange(next, shop)).filter((line) =>
     line.startsWith("plan: "),
   );

@@ -221,7 +221,7 @@ function computePlannedEffects(
       ...now.flatMap((step) => (step.action === "deleteService" ? [`-${step.service}`] : [])).sort(),
     ],
     deletedVolumes: now
-      .flatMap((step) => {
+      .flatMap((step): readonly { readonly name: string }[] => {
         if (step.action === "replaceVolume")
           return step.steps.filter((one) => one.action === "replaceVolume");
         return step.action === "remove" && step.volumes === "delete" ? step.members : [];

@@ -40,13 +40,9 @@ function snapshotManagedState(cluster: ConvergingClusterSimulation): Readonly<Re
     .listInstancesWith("Pod", "")
     .map((name) => `PersistentVolumeClaim retail/data-${name}-0`);
   const objects = [...cluster.kube.objects].filter(
-    // Ignore the retained volumes of removed instances, and objects that garbage collection would delete.
-    ([name, object]) =>
-      !IGNORED_KINDS.test(name) &&
-      (!name.startsWith("PersistentVolumeClaim ") || volumes.includes(name)) &&
-      (object.metadata.ownerReferences ?? []).every(({ kind, name: owner }) =>
-        cluster.kube.objects.has(`${kind} retail/${owner}`),
-      ),
+    // Ignore the retained volumes of removed instances.
+    ([name]) =>
+      !IGNORED_KINDS.test(name) && (!name.startsWith("PersistentVolumeClaim ") || volumes.includes(name)),
   );
   const shown = objects.map(([name, object]): [string, unknown] => {
     const { data, status: _status, ...all } = object as typeof object & { data?: object; status?: unknown };

@@ -5,7 +5,6 @@
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import { formatValidationProblem, rejectField } from "../../../api/kinds/problem";
-import { buildSampleCluster } from "../../kit/controller/fakes";
 import { ClusterTestHarness } from "../../kit/controller/clusterHarness";
 import { reviewClusterChange, validateCluster } from "../../../webhooks/mysqlcluster/validate";
 
@@ -21,8 +20,7 @@ beforeEach(() => {
 const unsupported = { logs: { resources: { limits: { cpu: "1" } } } } as unknown as MySQLClusterSpec;
 
 test("a new cluster with an invalid spec is Stalled with the admission error and gets no resources", async () => {
-  harness.kube.put(buildSampleCluster(unsupported));
-  await harness.reconcile();
+  await harness.createCluster(unsupported);
   const stalled = harness.condition("Stalled");
   expect(stalled).toMatchObject({ status: "True", reason: "Refused" });
   expect(stalled.message).toContain("spec.logs.resources");
@@ -40,8 +38,7 @@ test("a running cluster with an invalid spec is left unchanged and resumes after
     JSON.stringify([...harness.kube.objects].filter(([key]) => !/^(MySQLCluster|Event) /.test(key)));
   const before = untouched();
   const intents = [...harness.agents.intents.values()].flat().length;
-  harness.applySpec({ ...unsupported, instances: 5 });
-  await harness.reconcile();
+  await harness.reconcileSpec({ ...unsupported, instances: 5 });
   expect(harness.condition("Stalled")).toMatchObject({ status: "True", reason: "Refused" });
   expect(harness.cluster().status?.phase).toBe("Ready");
   expect(harness.condition("Available").status).toBe("True");
@@ -49,7 +46,7 @@ test("a running cluster with an invalid spec is left unchanged and resumes after
   expect(untouched()).toBe(before);
   expect([...harness.agents.intents.values()].flat()).toHaveLength(intents);
   harness.applySpec({});
-  harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+  harness.simulateHealthyMembers();
   await harness.reconcile();
   expect(harness.condition("Stalled").status).toBe("False");
 });
@@ -58,8 +55,7 @@ test("a running cluster with an invalid spec still has its certificates renewed"
   await harness.createReadyCluster();
   const certificate = () => JSON.stringify(harness.kube.find("Secret retail/shop-agent"));
   const before = certificate();
-  harness.applySpec({ ...unsupported });
-  await harness.reconcile();
+  await harness.reconcileSpec({ ...unsupported });
   expect(certificate()).toBe(before);
   harness.nowMs += 80 * 24 * 3_600_000;
   await harness.reconcile();
@@ -116,8 +112,7 @@ describe("a change that bypassed admission is validated against the existing res
     async (_, before, after, expectedMessage) => {
       await harness.createReadyCluster(before);
       const kept = untouched();
-      harness.applySpec(after);
-      await harness.reconcile();
+      await harness.reconcileSpec(after);
       const stalled = harness.condition("Stalled");
       expect(stalled).toMatchObject({ status: "True", reason: "Refused" });
       expect(stalled.message).toContain(expectedMessage);
@@ -130,7 +125,7 @@ describe("a change that bypassed admission is validated against the existing res
         reviewClusterChange(back, harness.cluster()).filter(({ severity }) => severity === "error"),
       ).toEqual([]);
       harness.applySpec(before);
-      harness.simulateHealthyMembers(["shop-0", "shop-1", "shop-2"]);
+      harness.simulateHealthyMembers();
       await harness.reconcile();
       expect(harness.condition("Stalled").status).toBe("False");
     },
@@ -138,8 +133,7 @@ describe("a change that bypassed admission is validated against the existing res
 
   test("a revert that introduces another error is rejected", async () => {
     await harness.createReadyCluster(large);
-    harness.applySpec({ storage: { size: "5Gi", storageClass: "fast" } });
-    await harness.reconcile();
+    await harness.reconcileSpec({ storage: { size: "5Gi", storageClass: "fast" } });
     const next = (spec: MySQLClusterSpec) =>
       reviewClusterChange({ ...harness.cluster(), spec }, harness.cluster())
         .filter(({ severity }) => severity === "error")
@@ -151,15 +145,13 @@ describe("a change that bypassed admission is validated against the existing res
   test("automatically expanded volumes do not block changes to other fields", async () => {
     const storage = { ...large.storage, autoGrow: { max: "100Gi" } };
     await harness.createReadyCluster({ storage });
-    for (const [name, member] of harness.agents.members)
-      harness.agents.members.set(name, { ...member, disk: { totalBytes: 10 * 2 ** 30, freeBytes: 0 } });
+    harness.agents.updateAllMembers({ disk: { totalBytes: 10 * 2 ** 30, freeBytes: 0 } });
     for (let run = 0; run < 8; run++) {
       await harness.reconcile();
       harness.expandVolumes();
       harness.syncStatefulSets();
     }
-    harness.applySpec({ storage, config: { max_connections: 300 } });
-    await harness.reconcile();
+    await harness.reconcileSpec({ storage, config: { max_connections: 300 } });
     expect(harness.condition("Stalled").status).toBe("False");
   });
 
@@ -173,26 +165,22 @@ describe("a change that bypassed admission is validated against the existing res
 
   test("an allowed patch downgrade still requires an image", async () => {
     await harness.createReadyCluster({ version: "9.7.4" });
-    harness.applySpec({ version: "9.7.3" });
-    await harness.reconcile();
+    await harness.reconcileSpec({ version: "9.7.3" });
     const allowed = { metadata: { annotations: { "porpoise.dev/allow": "downgrade" } } };
     await harness.kube.patch({ ...harness.cluster(), name: "shop", namespace: "retail" }, allowed);
     await harness.reconcile();
     expect(harness.condition("Stalled").message).toBe(
       "spec.version: is not a supported MySQL version; got 9.7.3. Supported versions: 9.7, 9.7.4.",
     );
-    harness.applySpec({ version: "9.7.3", image: "corp/mysql:9.7.3" });
-    await harness.reconcile();
+    await harness.reconcileSpec({ version: "9.7.3", image: "corp/mysql:9.7.3" });
     expect(harness.condition("Stalled").status).toBe("False");
   });
 
   test("a custom image's tag is not compared with the version, and an accepted spec is not validated again", async () => {
     await harness.createReadyCluster({ image: "corp/mysql:9.8.0", version: "9.7.4" });
-    harness.applySpec({ image: "corp/mysql:9.7.1", version: "9.7.3" });
-    await harness.reconcile();
+    await harness.reconcileSpec({ image: "corp/mysql:9.7.1", version: "9.7.3" });
     expect(harness.condition("Stalled").status).toBe("False");
-    harness.applySpec({ image: "localhost/porpoise/mysql:9.7.5", version: "9.7.4" });
-    await harness.reconcile();
+    await harness.reconcileSpec({ image: "localhost/porpoise/mysql:9.7.5", version: "9.7.4" });
     harness.applySpec({ image: "localhost/porpoise/mysql:9.7.5", version: "9.7.4", instances: 5 });
     await harness.reconcile();
     expect(harness.condition("Stalled").status).toBe("False");

@@ -65,15 +65,14 @@ test("creating, scaling, stopping and deleting a cluster uses only granted permi
   harness.applySpec({ instances: 2, storage: { scaleIn: "delete" } });
   harness.agents.members.delete("shop-2");
   harness.simulateHealthyMembers(["shop-0", "shop-1"]);
-  for (let i = 0; i < 3; i++) await harness.reconcile();
-  harness.applySpec({ instances: 2, stopped: true });
-  await harness.reconcile();
+  await harness.reconcileTimes(3);
+  await harness.reconcileSpec({ instances: 2, stopped: true });
   const { metadata } = harness.cluster();
   harness.kube.put({
     ...harness.cluster(),
     metadata: { ...metadata, deletionTimestamp: "2026-11-21T12:00:00Z" },
   });
-  for (let i = 0; i < 3; i++) await harness.reconcile();
+  await harness.reconcileTimes(3);
   expect(usedPermissions.size).toBeGreaterThan(25);
   expect([...usedPermissions].filter((one) => !granted.has(one))).toEqual([]);
 });

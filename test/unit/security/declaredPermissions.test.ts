@@ -134,7 +134,7 @@ test("each reconciler creates only the kinds that it declares itself", async () 
     readReplicas: [{ name: "eu" }],
   });
   harness.createRestore("back");
-  for (let i = 0; i < 3; i++) await harness.reconcile();
+  await harness.reconcileTimes(3);
   expect(new Set(created.map(({ reconciler }) => reconciler.name)).size).toBeGreaterThan(7);
   const own = created.filter(({ object }) => object.kind !== "Event");
   const undeclared = own.filter(

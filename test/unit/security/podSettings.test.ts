@@ -140,11 +140,9 @@ describe("Jobs", () => {
 
   async function startRestore(harness: RestoreTestHarness, databases?: string[]): Promise<void> {
     harness.createRestore("back", { ...(databases && { databases }) });
-    await harness.reconcile();
-    await harness.reconcile();
+    await harness.reconcileTimes(2);
     const conditions = [{ type: "Ready", status: "True", reason: HEALTHY_REASON, message: "" }];
-    for (const user of harness.kube.all("MySQLUser"))
-      harness.kube.put({ ...user, status: { conditions } } as KubeObject);
+    for (const user of harness.kube.all("MySQLUser")) harness.kube.putStatus(user, { conditions });
     await harness.reconcile();
   }
 
@@ -157,8 +155,7 @@ describe("Jobs", () => {
   async function finishJob(harness: RestoreTestHarness, result: object, exitCode = 0): Promise<void> {
     harness.startJobs();
     harness.finishJob(harness.jobs()[0].metadata.name, result, exitCode);
-    await harness.reconcile();
-    await harness.reconcile();
+    await harness.reconcileTimes(2);
   }
 
   const findPod = (harness: RestoreTestHarness, command: string): V1PodSpec | undefined =>
@@ -203,8 +200,7 @@ describe("Jobs", () => {
   test("the restore into a new cluster has the settings of spec.pod", async () => {
     const harness = new RestoreTestHarness();
     putStore(harness);
-    harness.kube.put(buildSampleCluster({ ...SPEC, bootstrap: { restore: { store: "main", path: "x" } } }));
-    await harness.reconcile();
+    await harness.createCluster({ ...SPEC, bootstrap: { restore: { store: "main", path: "x" } } });
     expectClusterSettings(findPod(harness, "restore"), "mysql");
   });
 

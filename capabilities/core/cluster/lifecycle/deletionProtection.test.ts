@@ -23,7 +23,7 @@ function deleteCluster(finalizers: readonly string[] = [CLEANUP]): void {
   const deletionTimestamp = new Date(harness.nowMs).toISOString();
   const generation = (metadata.generation ?? 1) + 1;
   harness.kube.put({ ...rest, metadata: { ...metadata, generation, deletionTimestamp, finalizers } });
-  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+  harness.simulateHealthyMembers();
 }
 
 const claim = (instance: string) => ({
@@ -43,10 +43,6 @@ const listRefusedEvents = () =>
     .filter(({ reason }) => reason === "Refused")
     .map(({ type, count, message }) => ({ type, count, message }));
 
-async function reconcileTimes(times: number): Promise<void> {
-  for (let i = 0; i < times; i++) await harness.reconcile();
-}
-
 describe("a protected cluster that was deleted", () => {
   beforeEach(async () => {
     await harness.createReadyCluster(PROTECTED);
@@ -56,7 +52,7 @@ describe("a protected cluster that was deleted", () => {
   });
 
   test("loses nothing, stays Ready, and reports the remedy in a condition and one event", async () => {
-    await reconcileTimes(5);
+    await harness.reconcileTimes(5);
     expect(harness.kube.calls.filter((call) => call.startsWith("delete"))).toEqual([]);
     expect(harness.cluster().status?.phase).toBe("Ready");
     expect(harness.condition("Ready").status).toBe("True");
@@ -69,7 +65,7 @@ describe("a protected cluster that was deleted", () => {
   });
 
   test("causes no writes while idle", async () => {
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     harness.kube.calls.length = 0;
     await harness.reconcile();
     expect(harness.kube.calls).toEqual([]);
@@ -82,13 +78,13 @@ describe("a protected cluster that was deleted", () => {
     harness.kube
       .all("Pod")
       .forEach(({ metadata }) => harness.kube.objects.delete(`Pod retail/${metadata.name}`));
-    await reconcileTimes(3);
+    await harness.reconcileTimes(3);
     expect(harness.kube.all("MySQLCluster")).toEqual([]);
   });
 
   test("stays protected if the API server fails to say whether its namespace is being deleted", async () => {
     harness.kube.dryRunCreate = () => Promise.reject(new KubeError(503, "create", "unavailable"));
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     expect(harness.condition("Stalled").reason).toBe("Protected");
   });
 
@@ -111,7 +107,7 @@ describe("a protected cluster that was deleted", () => {
     expect(stalled.message).toMatch(
       /^No agent is responding.*\. Deletion of shop is blocked because the cluster is protected/,
     );
-    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
+    harness.simulateHealthyMembers();
     await harness.reconcile();
     expect(harness.condition("Stalled").reason).toBe("Protected");
     expect(listRefusedEvents()).toEqual([{ type: "Warning", count: 1, message: BLOCKED_MESSAGE }]);
@@ -119,7 +115,7 @@ describe("a protected cluster that was deleted", () => {
 
   test("reports the blocked deletion while paused", async () => {
     harness.applySpec({ ...PROTECTED, paused: true });
-    await reconcileTimes(2);
+    await harness.reconcileTimes(2);
     expect(harness.cluster().status?.phase).toBe("Paused");
     expect(harness.condition("Stalled")).toMatchObject({ status: "True", reason: "Protected" });
     expect(harness.events("Refused")).toEqual([BLOCKED_MESSAGE]);
@@ -149,12 +145,11 @@ describe("a protected cluster that was deleted", () => {
 test("stops the teardown and resumes the cluster when protection is turned on again", async () => {
   await harness.createReadyCluster(PROTECTED);
   deleteCluster();
-  harness.applySpec({ deletion: { protect: false, volumes: "delete" } });
-  await harness.reconcile();
+  await harness.reconcileSpec({ deletion: { protect: false, volumes: "delete" } });
   expect(harness.listStatefulSetNames()).toEqual([]);
   harness.applySpec(PROTECTED);
-  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES);
-  await reconcileTimes(2);
+  harness.simulateHealthyMembers();
+  await harness.reconcileTimes(2);
   expect(harness.listStatefulSetNames()).toHaveLength(3);
   expect(harness.cluster().status?.phase).toBe("Ready");
 });
@@ -170,8 +165,7 @@ describe("the garbage collector", () => {
       spec: { persistentVolumeClaimRetentionPolicy: { whenDeleted } },
     });
     expect(held()).toMatchObject([{ ownerReferences: [] }, policy("Retain")]);
-    harness.applySpec({ deletion: { volumes: "delete" } });
-    await harness.reconcile();
+    await harness.reconcileSpec({ deletion: { volumes: "delete" } });
     expect(held()).toMatchObject([{ ownerReferences: [{ kind: "MySQLCluster" }] }, policy("Delete")]);
   });
 

@@ -57,7 +57,7 @@ function startPods(primary?: string): void {
       name: `${metadata.name}-0`,
       uid: `pod-${metadata.name}-${cluster()?.metadata.uid}`,
     };
-    kube.put({ apiVersion: "v1", kind: "Pod", metadata: pod, status } as never);
+    kube.put({ apiVersion: "v1", kind: "Pod", metadata: pod, status });
     const claim = { ...location, name: `data-${metadata.name}-0` };
     kube.put({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: claim });
     const role = metadata.name === primary ? "primary" : "replica";
@@ -77,14 +77,12 @@ async function createCluster(spec: MySQLCluster["spec"] = {}): Promise<void> {
 
 /** Simulates `kubectl delete`, including garbage collection. */
 async function deleteCluster(): Promise<void> {
-  const { metadata } = cluster()!;
-  kube.put({ ...cluster()!, metadata: { ...metadata, deletionTimestamp: new Date(nowMs).toISOString() } });
+  kube.update(cluster()!, { metadata: { deletionTimestamp: new Date(nowMs).toISOString() } });
   await reconcileCluster(dependencies, KEY);
   for (const pod of kube.all("Pod")) kube.objects.delete(`Pod retail/${pod.metadata.name}`);
   await reconcileCluster(dependencies, KEY);
   expect(cluster()).toBeUndefined();
-  for (const [key, object] of kube.objects)
-    if (object.metadata.ownerReferences?.some(({ uid }) => uid === metadata.uid)) kube.objects.delete(key);
+  kube.collectGarbage();
   agents.members.clear();
   agents.intents.clear();
 }
@@ -166,7 +164,7 @@ describe("a cluster recreated over retained volumes", () => {
     const id = getClusterId();
     await deleteCluster();
     for (const claim of kube.all("PersistentVolumeClaim"))
-      kube.put({ ...claim, metadata: { ...claim.metadata, deletionTimestamp: "2026-11-21T12:00:00Z" } });
+      kube.update(claim, { metadata: { deletionTimestamp: "2026-11-21T12:00:00Z" } });
     kube.put(buildSampleCluster({}, SECOND));
     await reconcileCluster(dependencies, KEY);
     expect(getClusterId()).not.toBe(id);
@@ -230,7 +228,7 @@ describe("Secret ownership under the deletion policy", () => {
     await createCluster();
     const other = { apiVersion: "v1", kind: "ConfigMap", name: "other", uid: "other" };
     const root = secret("shop-root")!;
-    kube.put({ ...root, metadata: { ...root.metadata, ownerReferences: [other] } });
+    kube.update(root, { metadata: { ownerReferences: [other] } });
     edit("delete");
     await reconcileCluster(dependencies, KEY);
     edit("retain");
@@ -241,10 +239,10 @@ describe("Secret ownership under the deletion policy", () => {
   test("keeps volumes and Secrets when retain is set just before the deletion", async () => {
     await createCluster({ deletion: { volumes: "delete" } });
     const set = { ...kube.find("StatefulSet retail/shop-0")! };
-    kube.put({ ...set, metadata: { ...set.metadata, uid: "set-0" } });
+    kube.update(set, { metadata: { uid: "set-0" } });
     const claim = kube.find("PersistentVolumeClaim retail/data-shop-0-0")!;
     const owner = { apiVersion: "apps/v1", kind: "StatefulSet", name: "shop-0", uid: "set-0" };
-    kube.put({ ...claim, metadata: { ...claim.metadata, ownerReferences: [owner] } });
+    kube.update(claim, { metadata: { ownerReferences: [owner] } });
     edit("retain");
     const { metadata } = cluster()!;
     kube.put({ ...cluster()!, metadata: { ...metadata, deletionTimestamp: new Date(nowMs).toISOString() } });
@@ -252,7 +250,7 @@ describe("Secret ownership under the deletion policy", () => {
     expect(kube.find("StatefulSet retail/shop-0")).toMatchObject({
       spec: { persistentVolumeClaimRetentionPolicy: { whenDeleted: "Retain" } },
     });
-    kube.put({ ...claim, metadata: { ...claim.metadata, ownerReferences: [] } }); // Kubernetes released it.
+    kube.update(claim, { metadata: { ownerReferences: [] } }); // Kubernetes released it.
     await deleteCluster();
     expect(secretNames()).toEqual(["shop-app", "shop-root", "shop-system"]);
     expect(kube.all("PersistentVolumeClaim")).toHaveLength(3);
@@ -272,7 +270,7 @@ test("reports volumes of another cluster with a remedy, and ignores their member
   kube.put(buildSampleCluster());
   await reconcileCluster(dependencies, KEY);
   startPods("shop-0");
-  for (const [name, known] of agents.members) agents.members.set(name, { ...known, clusterId: "old-id" });
+  agents.updateAllMembers({ clusterId: "old-id" });
   await reconcileCluster(dependencies, KEY);
   const ready = cluster()?.status?.conditions?.find(({ type }) => type === "Ready");
   expect(ready).toMatchObject({ status: "False", reason: "ForeignVolumes" });
