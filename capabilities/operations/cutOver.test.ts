@@ -127,12 +127,7 @@ describe("promote", () => {
     const endWatch = async (result: object): Promise<void> => {
       const metadata = { ...spec.template.metadata, name: "watch", namespace: "retail" };
       const containerStatuses = [{ state: { terminated: { message: JSON.stringify(result) } } }];
-      harness.kube.put({
-        apiVersion: "v1",
-        kind: "Pod",
-        metadata,
-        status: { containerStatuses },
-      });
+      harness.kube.put({ apiVersion: "v1", kind: "Pod", metadata, status: { containerStatuses } });
       await harness.reconcile();
     };
     for (const result of [{}, { error: "the Job was terminated by SIGTERM" }]) {

@@ -196,10 +196,7 @@ describe("a cluster that was deposed", () => {
     await harness.reconcile();
     expect(
       harness.agents.intents.get(buildInstanceHostname("shop", "shop-0", "retail"))?.at(-1)?.site,
-    ).toMatchObject({
-      deposed: deposition,
-      clusterId: EAST_CLUSTER_ID,
-    });
+    ).toMatchObject({ deposed: deposition, clusterId: EAST_CLUSTER_ID });
     const { data } = harness.kube.find<KubeObject & { data: Record<string, string> }>(
       "ConfigMap retail/shop-config",
     )!;

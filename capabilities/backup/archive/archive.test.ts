@@ -174,20 +174,10 @@ describe("archiver placement and store access", () => {
   test("refreshes its copy of the credentials of a MySQLBackupStore in another namespace", async () => {
     const home = { namespace: "platform" };
     const keys = (data: Record<string, string>) =>
-      harness.kube.put({
-        apiVersion: "v1",
-        kind: "Secret",
-        metadata: { name: "keys", ...home },
-        data,
-      });
+      harness.kube.put({ apiVersion: "v1", kind: "Secret", metadata: { name: "keys", ...home }, data });
     const spec = { secretName: "keys", s3: { bucket: "all" }, allowedNamespaces: ["retail"] };
     const metadata = { name: "shared", ...home };
-    harness.kube.put({
-      apiVersion: "porpoise.dev/v1",
-      kind: "MySQLBackupStore",
-      metadata,
-      spec,
-    });
+    harness.kube.put({ apiVersion: "porpoise.dev/v1", kind: "MySQLBackupStore", metadata, spec });
     keys({ username: "1" });
     await startArchiver({ stores: [{ name: "main", ref: { name: "shared", ...home } }] });
     const copy = () => harness.kube.find("Secret retail/shop-archive-4b0c1a5e-store");

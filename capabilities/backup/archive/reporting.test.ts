@@ -364,10 +364,7 @@ describe("the archive's base backup", () => {
   const left = () => harness.kube.all("MySQLBackup").map(({ metadata }) => metadata.name);
 
   test("is exempt from schedule retention, as are all backups until the archiver identifies it", async () => {
-    harness.kube.put({
-      ...schedule,
-      metadata: { name: "nightly", namespace: "retail", generation: 1 },
-    });
+    harness.kube.put({ ...schedule, metadata: { name: "nightly", namespace: "retail", generation: 1 } });
     await startArchiver();
     [18, 19, 20].forEach((day) => addScheduledBackup(`of-${day}`, day));
     const failed = { phase: "Failed", path: "c/base/x", endTime: timestampAfter(-MINUTE) };

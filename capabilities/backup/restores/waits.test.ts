@@ -23,9 +23,7 @@ interface KubernetesReport {
   readonly status?: object;
 }
 const SCHEDULED = { conditions: [{ type: "PodScheduled", status: "True" }] };
-const noNode = (message: string) => ({
-  conditions: [{ type: "PodScheduled", status: "False", message }],
-});
+const noNode = (message: string) => ({ conditions: [{ type: "PodScheduled", status: "False", message }] });
 const image = { waiting: { reason: "ErrImagePull", message: "pull access denied" } };
 
 const BLOCKERS: readonly (readonly [string, KubernetesReport, RegExp])[] = [

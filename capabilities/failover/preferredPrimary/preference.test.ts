@@ -20,11 +20,7 @@ const buildFailover = (
   minutes: number,
   reason: NonNullable<PreferredPrimaryInput["lastFailover"]>["reason"],
   from = "a",
-) => ({
-  at: new Date(minutesAgo(minutes)).toISOString(),
-  reason,
-  from,
-});
+) => ({ at: new Date(minutesAgo(minutes)).toISOString(), reason, from });
 const A = voter("a", 90);
 const B = voter("b", 50);
 const C = voter("c", 50);

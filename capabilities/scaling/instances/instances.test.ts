@@ -307,11 +307,7 @@ test.each([
     status: { conditions: [{ type: "PodScheduled", status: "False", message: "0/3 nodes" }] },
     reason: "Unschedulable",
   },
-  {
-    name: "missing image",
-    status: { containerStatuses: [waiting("ErrImagePull")] },
-    reason: "ImagePull",
-  },
+  { name: "missing image", status: { containerStatuses: [waiting("ErrImagePull")] }, reason: "ImagePull" },
   {
     name: "missing init container image",
     status: {

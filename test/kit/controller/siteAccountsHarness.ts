@@ -84,12 +84,7 @@ export class SiteAccountsHarness {
     const [namespace, name = ""] = qualifiedName.split("/");
     const data = Object.fromEntries(Object.entries(values).map(([key, value]) => [key, btoa(value)]));
     const labels = user === undefined ? {} : { [LABEL.user]: user };
-    this.kube.put({
-      apiVersion: "v1",
-      kind: "Secret",
-      metadata: { name, namespace, labels },
-      data,
-    });
+    this.kube.put({ apiVersion: "v1", kind: "Secret", metadata: { name, namespace, labels }, data });
   }
 
   /** Returns "" if the Secret or the key does not exist. */

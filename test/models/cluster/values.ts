@@ -24,10 +24,7 @@ const ABSENT_IMAGE = "localhost/mysql:9.7-absent";
 const HOSTNAME = "kubernetes.io/hostname";
 const PROVIDED = EXISTING.name;
 
-const values = (valid: readonly unknown[], invalid: readonly unknown[] = []): Values => ({
-  valid,
-  invalid,
-});
+const values = (valid: readonly unknown[], invalid: readonly unknown[] = []): Values => ({ valid, invalid });
 const mistype = (name: string): string => name + name.slice(-1);
 
 /** A reference to something that exists, optionally inside a larger value. */

@@ -8,10 +8,7 @@ import { SCHEMA_REJECTION_CASES } from "../../samples/admission/schemaCases";
 import { listSchemaRules } from "../../samples/admission/schemaRules";
 
 const CASES = [...SCHEMA_REJECTION_CASES, ...UNLISTED_SCHEMA_CASES].map(
-  ({ create, existing = [], expectedMessage }) => ({
-    kind: (create ?? existing[0])?.kind,
-    expectedMessage,
-  }),
+  ({ create, existing = [], expectedMessage }) => ({ kind: (create ?? existing[0])?.kind, expectedMessage }),
 );
 
 test("every rule of the schemas has a case", () => {

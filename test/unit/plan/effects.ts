@@ -148,10 +148,7 @@ function diffIntents(pod: string, from: Snapshot, to: Snapshot): { options: stri
     return former && (former.delayMs ?? 0) !== delayMs ? [`delay of ${pool ?? ""}`] : [];
   });
   return [
-    {
-      options: changed.map((name) => `${instance} ${name}`),
-      fields: [...parts.filter(differs), ...delays],
-    },
+    { options: changed.map((name) => `${instance} ${name}`), fields: [...parts.filter(differs), ...delays] },
   ];
 }
 

@@ -34,10 +34,7 @@ const buildPodExtras = (n: number): Pod => ({
   sidecars: [{ name: "tail", image: `tail:${n}` } as { name: string }],
   volumes: [{ name: "own", configMap: { name: `own${n}` } } as { name: string }],
   volumeMounts: [{ name: "own", mountPath: `/own${n}` }],
-  lifecycle: {
-    postStart: { exec: { command: [`${n}`] } },
-    preStop: { sleep: { seconds: n } },
-  },
+  lifecycle: { postStart: { exec: { command: [`${n}`] } }, preStop: { sleep: { seconds: n } } },
 });
 
 const pod = (n: number): Pod => ({
@@ -87,12 +84,7 @@ const buildCase = (
   name: string,
   make: (n: number) => MySQLClusterSpec,
   base?: MySQLClusterSpec,
-): SpecFieldCase => ({
-  name,
-  firstSpec: make(1),
-  secondSpec: make(2),
-  ...(base && { base }),
-});
+): SpecFieldCase => ({ name, firstSpec: make(1), secondSpec: make(2), ...(base && { base }) });
 
 const pool = { name: "reports" };
 const store = (n: number) => ({ name: "s3", secretName: `keys${n}` });
@@ -199,9 +191,7 @@ export const SPEC_FIELD_CASES: readonly SpecFieldCase[] = [
   buildCase(
     "readReplicas[].fields",
     (n) => ({ readReplicas: [{ ...pool, pod: pod(n), service: service(n) }] }),
-    {
-      readReplicas: [pool],
-    },
+    { readReplicas: [pool] },
   ),
   {
     name: "update",
@@ -402,9 +392,7 @@ export const SPEC_FIELD_CASES: readonly SpecFieldCase[] = [
   ),
   buildCase(
     "proxy.placement",
-    (n) => ({
-      proxy: { type: "haproxy", placement: "perNode", pod: { nodeSelector: { pool: `web${n}` } } },
-    }),
+    (n) => ({ proxy: { type: "haproxy", placement: "perNode", pod: { nodeSelector: { pool: `web${n}` } } } }),
     { proxy: { type: "haproxy", placement: "perNode" } },
   ),
   buildCase("pdb", (n) => ({ pdb: { maxUnavailable: n + 1 } })),

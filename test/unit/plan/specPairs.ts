@@ -140,8 +140,5 @@ export const arbitrarySpecPairs: fc.Arbitrary<ClusterSpecPair> = fc
   });
 
 export const arbitraryEmptyDirSpecPairs: fc.Arbitrary<ClusterSpecPair> = arbitrarySpecPairs.map(
-  ({ before, after }) => ({
-    before: withEmptyDir(before),
-    after: withEmptyDir(after),
-  }),
+  ({ before, after }) => ({ before: withEmptyDir(before), after: withEmptyDir(after) }),
 );

@@ -101,8 +101,7 @@ describe.each(["23bafbb", "c43395c4", "182b52a9", "72e30824"])("messages from %s
     const types = new Set(sent["raft"]?.map((message) => (message as { type: string }).type));
     const schemas = checksOf(commit)["RAFT_MESSAGES"] ?? RELEASED_RAFT_SCHEMAS;
     expect([...types].sort()).toEqual(Object.keys(schemas).sort());
-    for (const message of sent["raft"] ?? [])
-      expect(parseRaftMessage(message, "")).toEqual({ message });
+    for (const message of sent["raft"] ?? []) expect(parseRaftMessage(message, "")).toEqual({ message });
   });
 
   test("by the controller", () => {

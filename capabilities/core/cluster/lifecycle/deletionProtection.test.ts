@@ -29,11 +29,7 @@ function deleteCluster(finalizers: readonly string[] = [CLEANUP]): void {
 const claim = (instance: string) => ({
   apiVersion: "v1",
   kind: "PersistentVolumeClaim",
-  metadata: {
-    name: `data-${instance}-0`,
-    namespace: "retail",
-    labels: { "porpoise.dev/cluster": "shop" },
-  },
+  metadata: { name: `data-${instance}-0`, namespace: "retail", labels: { "porpoise.dev/cluster": "shop" } },
 });
 
 const listRefusedEvents = () =>
