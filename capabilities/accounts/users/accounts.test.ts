@@ -67,7 +67,7 @@ test("unchanged accounts cause no API requests or agent updates, even after a co
 });
 
 describe("a MySQLUser's password", () => {
-  const own = (labels: object, data: Record<string, string> = { password: "mine" }): void =>
+  const own = (labels: Record<string, string>, data: Record<string, string> = { password: "mine" }): void =>
     harness.kube.put({
       apiVersion: "v1",
       kind: "Secret",

@@ -47,7 +47,7 @@ describe("archiver lifecycle", () => {
       .map(([, object]) => merge(omitServerFields(object), object.kind === "Deployment" ? identity : {}));
     const text = JSON.stringify(own)
       .replaceAll(id, "5e0c0000-0000-4000-8000-000000000001")
-      .replaceAll(harness.deployment().metadata.uid, identity.metadata.uid)
+      .replaceAll(harness.deployment()!.metadata.uid!, identity.metadata.uid)
       .replace(/"porpoise.dev\/applied":"\w+",?/g, "");
     expectToMatchGoldenFile(JSON.parse(text) as object[], join(__dirname, "testdata", "archive.yaml"));
   });

@@ -361,7 +361,7 @@ describe("the archive's base backup", () => {
     const status = { phase: "Succeeded", path: getPath(name), startTime, endTime: startTime };
     harness.kube.put({ ...backup, metadata: { ...backup.metadata, labels }, status } as KubeObject);
   };
-  const left = () => harness.kube.all("MySQLBackup").map(({ metadata }) => metadata.name);
+  const left = () => harness.listLiveBackupNames();
 
   test("is exempt from schedule retention, as are all backups until the archiver identifies it", async () => {
     harness.kube.put({ ...schedule, metadata: { name: "nightly", namespace: "retail", generation: 1 } });

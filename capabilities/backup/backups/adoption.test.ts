@@ -87,7 +87,7 @@ test.each<[string, Record<string, string>]>([
 test("a re-created backup is not adopted while the original exists in another namespace", async () => {
   const harness = await recreateBackup();
   harness.createBackup("old", {}, "production");
-  harness.kube.putStatus(harness.backup("old", "production"), { phase: "Succeeded", path: PATH });
+  harness.kube.putStatus(harness.backup("old", "production")!, { phase: "Succeeded", path: PATH });
   await harness.sweep();
   expect(harness.backup("old")?.status?.path).toBeUndefined();
 });

@@ -30,13 +30,9 @@ function deleteCluster(finalizers = ["porpoise.dev/cleanup"]): void {
 
 const listBackups = () => harness.kube.all("MySQLBackup") as MySQLBackup[];
 
-/** Simulates the API server and the watch: gives each new backup a UID and announces it. */
+/** Simulates the watch, which announces each new backup. */
 function announceNewBackups(): string {
-  for (const one of listBackups().filter(({ metadata }) => metadata.uid === undefined)) {
-    const metadata = { ...one.metadata, uid: `${listBackups().length}0000000-0`, generation: 1 };
-    harness.kube.put({ ...one, metadata });
-    harness.openBackups.update({ ...one, metadata });
-  }
+  for (const backup of listBackups()) harness.openBackups.update(backup);
   return listBackups().at(-1)?.metadata.name ?? "";
 }
 

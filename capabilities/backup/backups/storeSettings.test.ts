@@ -81,7 +81,7 @@ describe.each([
   beforeEach(() => void harness.createBackup("nightly", { deletionPolicy: "delete" }));
 
   test("for a restore", async () => {
-    harness.kube.putStatus(harness.backup("nightly"), status);
+    harness.kube.putStatus(harness.backup("nightly")!, status);
     const cluster = buildSampleCluster(withStore(current));
     const source = await resolveRestoreSource(
       harness.kube,

@@ -3,7 +3,7 @@
  */
 import { join } from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
-import { expectToMatchGoldenFile } from "../../../test/kit/controller/fakes";
+import { expectToMatchGoldenFile, omitServerFields } from "../../../test/kit/controller/fakes";
 import {
   SUCCESSFUL_BACKUP_RESULT,
   BackupTestHarness,
@@ -32,9 +32,7 @@ test("restores a backup by store and path with a Job, and then creates the insta
     store: { bucket: "shop-mysql" },
   });
   expectToMatchGoldenFile(
-    [...harness.getNormalisedJobs(), { ...harness.kube.find(VOLUME), resourceVersion: 0 }].map(
-      withoutVersion,
-    ),
+    [...harness.getNormalisedJobs(), omitServerFields(harness.kube.find(VOLUME)!)].map(withMetadataLast),
     join(__dirname, "testdata/restore.yaml"),
   );
   harness.startJobs();
@@ -268,9 +266,7 @@ test("does not restore over an existing volume", async () => {
   expect([harness.jobs(), harness.listStatefulSetNames()]).toEqual([[], []]);
 });
 
-function withoutVersion(object: object): object {
+function withMetadataLast(object: object): object {
   const { metadata, ...rest } = object as { metadata: object };
-  const { resourceVersion: _one, ...own } = metadata as { resourceVersion?: string };
-  delete (rest as { resourceVersion?: number }).resourceVersion;
-  return { ...rest, metadata: own };
+  return { ...rest, metadata };
 }

@@ -54,7 +54,7 @@ describe.each([
       storage: { ...base.storage, storageClass },
     });
     await create(onClass(spec, "typo"));
-    harness.kube.putStatus(harness.kube.find(VOLUME), { phase: "Pending" });
+    harness.kube.putStatus(harness.kube.find(VOLUME)!, { phase: "Pending" });
     await harness.reconcile();
     expect(harness.listDeleteCalls("Job")).toEqual([]);
     harness.applySpec(onClass(spec, "fast"));

@@ -270,7 +270,7 @@ test("shows the Job's progress, and extends its deadline while it advances", asy
   await applySchedule();
   harness.startJobs();
   const [job] = harness.jobs();
-  harness.kube.update(job, { metadata: { creationTimestamp: now().toISOString() } });
+  harness.kube.update(job!, { metadata: { creationTimestamp: now().toISOString() } });
   harness.nowMs += 20 * HOUR_MS;
   const progress = { bytes: 1_024, totalBytes: 4_096, bytesPerSecond: 1, advancedAtMs: harness.nowMs };
   harness.reportJobProgress(job.metadata.name, { phase: "fetching", ...progress });

@@ -47,6 +47,7 @@ class InterruptedRestores extends RestoreTestHarness {
       if (isDone()) return;
       const conditions = [{ type: "Ready", status: "True", reason: HEALTHY_REASON, message: "" }];
       for (const user of this.kube.all("MySQLUser")) this.kube.putStatus(user, { conditions });
+      this.kube.collectGarbage();
       this.startJobs();
       for (const { metadata } of this.jobs()) this.finishJob(metadata.name, this.nextJobResult);
       playAgents?.();
@@ -124,7 +125,7 @@ const fromSnapshot: Scenario = async (harness, arm) => {
 const fromClone: Scenario = async (harness, arm) => {
   harness.kube.put(buildSampleCluster({ instances: 1 }, { name: "donor", uid: "donor" }));
   await reconcileCluster(harness.dependencies, "retail/donor");
-  harness.kube.putStatus(harness.kube.find("MySQLCluster retail/donor"), { primary: "donor-0" });
+  harness.kube.putStatus(harness.kube.find("MySQLCluster retail/donor")!, { primary: "donor-0" });
   harness.canFail = isOfRestore;
   const spec = { bootstrap: { clone: { cluster: "donor" } } };
   expect(await fillAfterFailedJob(harness, spec, arm)).toBe("cluster retail/donor");

@@ -29,8 +29,8 @@ const pod = (one: ProgramBundle, phase: string): KubeObject => ({
 });
 
 function setUp() {
-  const kube = new FakeKube();
   const clock = { ms: DAY_MS };
+  const kube = new FakeKube(() => clock.ms);
   const read = (file: string) => Buffer.from(`content of ${file}`);
   const maps = new PackageConfigMapManager(kube, { packages: [agent], read, nowMs: () => clock.ms });
   const names = () => kube.all("ConfigMap").map(({ metadata }) => metadata.name);

@@ -55,7 +55,7 @@ class RejectingCluster extends ClusterTestHarness {
   }
 
   /** Ignores errors, which the work queue would retry. */
-  async reconcileTimes(times: number): Promise<void> {
+  async reconcileDespiteErrors(times: number): Promise<void> {
     for (let i = 0; i < times; i++) await this.reconcile().catch(() => undefined);
   }
 }
@@ -87,7 +87,7 @@ describe.each(sampleVariants(cases, 3))("$kind rejected by $name", ({ kind, why:
     harness.kube.objects.delete("Secret retail/shop-app");
     harness.applySpec({ networkPolicy: {}, inheritedMetadata: { labels: { team: "retail" } } });
     harness.simulateHealthyMembers();
-    await harness.reconcileTimes(4);
+    await harness.reconcileDespiteErrors(4);
     const created = harness.kube
       .all("PodDisruptionBudget")
       .concat(harness.kube.all("ConfigMap"), harness.kube.all("Service"));
@@ -114,7 +114,7 @@ test.each(KINDS)(
       if (query.kind === kind) throw new KubeError(403, `list ${kind}`, "no right to it");
       return list(query);
     };
-    await harness.reconcileTimes(2);
+    await harness.reconcileDespiteErrors(2);
     const isRead = ["Secret", "Service", "StatefulSet", "PersistentVolumeClaim"].includes(kind);
     if (isRead) expect(harness.condition("Stalled").message).toContain(`list ${kind}: no right to it`);
     expect(harness.cluster().status?.primary).toBe("shop-0");
@@ -126,7 +126,7 @@ describe.each(KINDS)("a new cluster whose %s is rejected", (kind) => {
     const harness = new RejectingCluster();
     harness.kube.put(buildSampleCluster(SPEC));
     harness.refuse(kind, QUOTA);
-    await harness.reconcileTimes(2);
+    await harness.reconcileDespiteErrors(2);
     const exists = (one: string): boolean => harness.kube.all(one).length > 0;
     if (kind === "PersistentVolumeClaim") return expect(exists("StatefulSet")).toBe(true);
     expect(harness.condition("Stalled")).toMatchObject({ status: "True", reason: "QuotaExceeded" });
@@ -147,7 +147,7 @@ test.each(["Certificate", "Deployment"])(
     await harness.createReadyCluster();
     harness.refuse(kind, QUOTA);
     harness.applySpec({ ...OPTIONAL, inheritedMetadata: { labels: { team: "retail" } } });
-    await harness.reconcileTimes(4);
+    await harness.reconcileDespiteErrors(4);
     expect(harness.kube.all(kind)).toEqual([]);
     const services = harness.kube.all("Service").map(({ metadata }) => metadata.labels?.["team"]);
     expect(new Set(services)).toEqual(new Set(["retail"]));

@@ -1,5 +1,6 @@
 /** Tests what the status and the events report about restarts, outages and crashes. */
 import { beforeEach, describe, expect, test } from "vitest";
+import type { Pod } from "../../../lib/kube/objects";
 import type { FailoverRecord } from "../../../api/wire/memberStatus";
 import { KubeError } from "../../../lib/kube/port";
 import { OperationTestHarness } from "../../../test/kit/controller/operationHarness";
@@ -15,7 +16,7 @@ const reasons = (...types: string[]) => types.map((type) => harness.condition(ty
 const createSingleInstance = () => harness.createReadyCluster({ instances: 1 }, ["shop-0"]);
 
 function setPodStatus(name: string, change: object): void {
-  const pod = harness.kube.find(`Pod retail/${name}-0`) as unknown as { status: object };
+  const pod = harness.kube.find<Pod>(`Pod retail/${name}-0`)!;
   harness.kube.putStatus(pod, { ...pod.status, ...change });
 }
 

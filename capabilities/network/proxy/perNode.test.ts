@@ -28,12 +28,12 @@ const listProxyKinds = (): string[] =>
 
 async function setReadyNodes(numberReady: number, desiredNumberScheduled = 3): Promise<void> {
   const status = { observedGeneration: 1, numberReady, desiredNumberScheduled };
-  harness.kube.putStatus(findDaemonSet(), status);
+  harness.kube.putStatus(findDaemonSet()!, status);
   await harness.reconcile();
 }
 
 async function setReadyReplicas(readyReplicas: number): Promise<void> {
-  harness.kube.putStatus(findDeployment(), { readyReplicas });
+  harness.kube.putStatus(findDeployment()!, { readyReplicas });
   await harness.reconcile();
 }
 

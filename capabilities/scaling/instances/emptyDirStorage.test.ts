@@ -24,10 +24,6 @@ class EmptyDirHarness extends VolumeTestHarness {
       ?.spec.minAvailable;
   }
 
-  async reconcileTimes(count = 5): Promise<void> {
-    await this.reconcileTimes(count);
-  }
-
   /** Makes a member unresponsive, so that the leader counts two of three voters. */
   makeUnresponsive(name: string): void {
     const leader = this.agents.members.get(this.leader)!;
@@ -73,7 +69,7 @@ describe("an emptyDir cluster of three", () => {
     harness.applySpec(RESTARTING);
     harness.refreshMemberStatuses();
     harness.makeUnresponsive("shop-2");
-    await harness.reconcileTimes();
+    await harness.reconcileTimes(5);
     expect(harness.listInstancesWithoutPod()).toEqual([]);
     expect(harness.budget()).toBe(3);
     harness.refreshMemberStatuses();
@@ -83,7 +79,7 @@ describe("an emptyDir cluster of three", () => {
   test("keeps its pods despite a stop request that bypassed admission", async () => {
     harness.applySpec({ ...IN_PODS, stopped: true });
     harness.refreshMemberStatuses();
-    await harness.reconcileTimes();
+    await harness.reconcileTimes(5);
     expect(harness.listInstancesWithoutPod()).toEqual([]);
     expect(harness.condition("Reconciling").message).toContain(
       "stopping would lose the data, which is in emptyDir volumes",
@@ -157,7 +153,9 @@ test.each<[string, MySQLClusterSpec]>([
   await harness.createReadyCluster({ ...IN_PODS, ...size }, SAMPLE_VOTER_NAMES.slice(0, size.instances));
   harness.applySpec({ ...RESTARTING, ...size });
   harness.refreshMemberStatuses();
-  await harness.reconcileTimes();
+  await harness.reconcile();
+  harness.syncStatefulSets();
+  await harness.reconcileTimes(5);
   expect(harness.listInstancesWithoutPod()).toEqual([]);
   expect(harness.cluster().status?.rollout?.waitingFor).toMatch(
     /^manual intervention: .*Set spec\.instances: 3 until the change is complete$/,

@@ -6,7 +6,7 @@ const POD = "Pod retail/shop-0-0";
 
 function markUnschedulable(harness: ClusterTestHarness): void {
   const conditions = [{ type: "PodScheduled", status: "False", message: "0/3 nodes are available" }];
-  harness.kube.putStatus(harness.kube.find(POD), { phase: "Pending", conditions });
+  harness.kube.putStatus(harness.kube.find(POD)!, { phase: "Pending", conditions });
 }
 
 async function createUnschedulableCluster(): Promise<ClusterTestHarness> {

@@ -26,7 +26,7 @@ class ResizableCluster extends ClusterTestHarness {
     }
   }
 
-  async reconcileTimes(times: number, mysqldBytes = 2 ** 28): Promise<void> {
+  async advance(times: number, mysqldBytes = 2 ** 28): Promise<void> {
     for (let i = 0; i < times; i++) {
       this.simulateKubelet();
       this.simulateHealthyMembers();
@@ -45,7 +45,7 @@ class ResizableCluster extends ClusterTestHarness {
 async function startCluster(memory: string): Promise<ResizableCluster> {
   const harness = new ResizableCluster();
   await harness.createReadyCluster(sized(memory));
-  await harness.reconcileTimes(2);
+  await harness.advance(2);
   return harness;
 }
 
@@ -53,14 +53,14 @@ test("adds memory to the containers and then the buffer pools without restarting
   const harness = await startCluster("1Gi");
   expect(harness.bufferPoolMib("shop-0")).toBe(512);
   harness.applySpec(sized("2Gi"));
-  await harness.reconcileTimes(1);
+  await harness.advance(1);
   expect(harness.bufferPoolMib("shop-0")).toBe(512);
-  await harness.reconcileTimes(5);
+  await harness.advance(5);
   expect(harness.calls("resize")).toHaveLength(3);
   expect(harness.bufferPoolMib("shop-0")).toBe(1024);
   // Return to the size with which the pods were created, and which their revision still names.
   harness.applySpec(sized("1Gi"));
-  await harness.reconcileTimes(6);
+  await harness.advance(6);
   expect(harness.calls("resize")).toHaveLength(6);
   expect(harness.pods()[0]?.spec?.containers[0]?.resources?.limits).toEqual({ memory: "1Gi" });
   expect(harness.condition("ConfigApplied").status).toBe("True");
@@ -70,11 +70,11 @@ test("adds memory to the containers and then the buffer pools without restarting
 test("lowers the memory limit only after mysqld has released the memory", async () => {
   const harness = await startCluster("4Gi");
   harness.applySpec(sized("2Gi"));
-  await harness.reconcileTimes(4, 3 * 2 ** 30);
+  await harness.advance(4, 3 * 2 ** 30);
   expect(harness.bufferPoolMib("shop-0")).toBe(1024);
   expect(harness.calls("resize")).toEqual([]);
   expect(harness.condition("ConfigApplied").message).toContain("mysqld on shop-0 to release memory");
-  await harness.reconcileTimes(4);
+  await harness.advance(4);
   expect(harness.calls("resize")).toHaveLength(3);
   expect(harness.listDeleteCalls("Pod")).toEqual([]);
 });
@@ -83,7 +83,7 @@ test("restarts a pod that its node cannot resize, and reports why", async () => 
   const harness = await startCluster("1Gi");
   harness.applySpec(sized("2Gi"));
   harness.refusal = { reason: "Infeasible", message: "Node didn't have enough capacity" };
-  await harness.reconcileTimes(5);
+  await harness.advance(5);
   expect(harness.listDeleteCalls("Pod")[0]).toBe("delete Pod retail/shop-2-0");
   expect(harness.events("Restarted")[0]).toContain("Infeasible: Node didn't have enough capacity");
 });
@@ -92,19 +92,19 @@ test("restarts pods when the API server rejects the resize, and does not request
   const harness = await startCluster("1Gi");
   SAMPLE_VOTER_NAMES.forEach((name) => harness.kube.rejectedKeys.add(`resize Pod retail/${name}-0`));
   harness.applySpec(sized("2Gi"));
-  await harness.reconcileTimes(3);
+  await harness.advance(3);
   expect(harness.listDeleteCalls("Pod")).toEqual(["delete Pod retail/shop-2-0"]);
-  await harness.reconcileTimes(3);
+  await harness.advance(3);
   expect(harness.calls("resize")).toHaveLength(3);
 });
 
 test("does not revert a later resize by another controller, such as a VerticalPodAutoscaler", async () => {
   const harness = await startCluster("1Gi");
   harness.applySpec(sized("2Gi"));
-  await harness.reconcileTimes(6);
+  await harness.advance(6);
   const pod = { apiVersion: "v1", kind: "Pod", namespace: "retail", name: "shop-0-0" };
   await harness.kube.resize(pod, { name: "mysql", resources: sized("3Gi").resources as object });
-  await harness.reconcileTimes(4);
+  await harness.advance(4);
   expect(harness.calls("resize")).toHaveLength(4);
   expect(harness.bufferPoolMib("shop-0")).toBe(1536);
   expect(harness.listDeleteCalls("Pod")).toEqual([]);

@@ -31,7 +31,7 @@ class RejectingKube extends FakeKube {
 }
 
 class StorageTestCluster extends ClusterTestHarness {
-  override readonly kube = new RejectingKube();
+  override readonly kube = new RejectingKube(() => this.nowMs);
 
   constructor() {
     super();
@@ -220,9 +220,9 @@ describe("volume claim templates", () => {
     const harness = await startCluster({ deletion });
     const name = "data-shop-0-0";
     const ref = { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace: "retail", name };
-    // These StatefulSets have no UID.
+    const { uid } = harness.kube.find("StatefulSet retail/shop-0")!.metadata;
     await harness.kube.patch(ref, {
-      metadata: { ownerReferences: [{ kind: "StatefulSet", name: "shop-0" }] },
+      metadata: { ownerReferences: [{ kind: "StatefulSet", name: "shop-0", uid }] },
     });
     harness.applySpec({ deletion, storage: { size: "20Gi" } });
     harness.simulateHealthyMembers();

@@ -51,6 +51,8 @@ test("a change to an option file is applied online or by a rolling restart", asy
   expect(harness.listDeleteCalls("Pod")).toEqual([]);
   putTuningConfigMap("innodb-page-cleaners=4");
   await harness.reconcile();
+  harness.syncStatefulSets();
+  await harness.reconcile();
   expect(harness.listDeleteCalls("Pod")).toEqual(["delete Pod retail/shop-2-0"]);
 });
 

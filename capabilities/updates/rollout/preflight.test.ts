@@ -283,6 +283,7 @@ describe("a pod that is evicted while a faulty change is held", () => {
     await shop.evict("shop-0");
     shop.add("Secret", "late", { data: { token: "eA==" } });
     await shop.reconcile();
+    shop.syncStatefulSets();
     await shop.reconcile();
     expect(shop.restarted()).toEqual(["shop-0"]);
   });
@@ -560,6 +561,7 @@ describe("mistakes that appear only after the first restart", () => {
     shop.agents.members.delete("shop-2");
     shop.applySpec(shop.base);
     await shop.reconcile();
+    shop.syncStatefulSets();
     await shop.reconcile();
     expect(shop.restarted()).toEqual(["shop-2", "shop-2"]);
   });

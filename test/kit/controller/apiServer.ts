@@ -46,11 +46,11 @@ export class FakeKube implements KubeClient {
     return new Date(this.nowMs()).toISOString().replace(/\.\d+/, "");
   }
 
-  find<T extends KubeObject = StoredObject>(key: string): T | undefined {
+  find<T extends KubeObject>(key: string): T | undefined {
     return this.objects.get(key) as T | undefined;
   }
 
-  all<T extends KubeObject = StoredObject>(kind: string): T[] {
+  all<T extends KubeObject>(kind: string): T[] {
     return [...this.objects.values()].filter((object) => object.kind === kind) as T[];
   }
 

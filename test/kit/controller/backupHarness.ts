@@ -109,6 +109,13 @@ export class BackupTestHarness extends JobTestHarness {
     return this.kube.find<MySQLBackup & KubeObject>(`MySQLBackup ${namespace}/${name}`);
   }
 
+  /** Omits the deleted backups that remain until the controller removes their finalizer. */
+  listLiveBackupNames(): string[] {
+    return this.kube
+      .all("MySQLBackup")
+      .flatMap(({ metadata }) => (metadata.deletionTimestamp ? [] : metadata.name));
+  }
+
   /** Returns "<phase>: <message of the Complete condition>". */
   describeBackup(name: string): string {
     const { phase = "", conditions = [] } = this.backup(name)?.status ?? {};

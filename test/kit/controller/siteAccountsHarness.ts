@@ -83,7 +83,7 @@ export class SiteAccountsHarness {
   putSecret(qualifiedName: string, values: Readonly<Record<string, string>>, user?: string): void {
     const [namespace, name = ""] = qualifiedName.split("/");
     const data = Object.fromEntries(Object.entries(values).map(([key, value]) => [key, btoa(value)]));
-    const labels = user === undefined ? {} : { [LABEL.user]: user };
+    const labels: Record<string, string> = user === undefined ? {} : { [LABEL.user]: user };
     this.kube.put({ apiVersion: "v1", kind: "Secret", metadata: { name, namespace, labels }, data });
   }
 

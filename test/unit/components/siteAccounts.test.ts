@@ -226,7 +226,7 @@ describe("tenants", () => {
     async (replicatedFrom) => {
       await declare(false, "a/api", "b/api");
       await promote("west");
-      harness.kube.putStatus(harness.find("MySQLUser b/api"), { counterpart: "a/api", replicatedFrom });
+      harness.kube.putStatus(harness.find("MySQLUser b/api")!, { counterpart: "a/api", replicatedFrom });
       await settle();
       expect(mysql.get("api")?.owner).toBe("a/api");
     },

@@ -244,7 +244,7 @@ function computePlannedEffects(
       ...new Set(now.flatMap((step) => (step.action === "set" ? mapToIntentField(step.field) : []))),
     ].sort(),
     recreatedPods: now
-      .flatMap((step) =>
+      .flatMap((step): readonly { readonly action: string; readonly name: string }[] =>
         step.action === "replaceVolume" || (step.action === "restart" && !step.isOnDelete) ? step.steps : [],
       )
       .flatMap((step) => (step.action === "switchover" ? [] : [resourceNames.pod(step.name)]))
