@@ -92,6 +92,7 @@ test("no pod is restarted during a switchover", async () => {
   w.simulateHealthyMembers(); // The primary's status does not show the accepted switchover yet.
   expect(await collectDisruptions(w)).toEqual([]);
   expect(w.cluster().status?.rollout?.waitingFor).toBe("MySQLOperation act to complete its switchover");
+  w.syncStatefulSets();
   w.electPrimary("shop-2", 2);
   expect(await collectDisruptions(w)).toEqual(["delete Pod retail/shop-1-0"]);
 });

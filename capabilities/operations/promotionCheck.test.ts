@@ -59,6 +59,7 @@ test("the check passes, and notes the accounts that only the source declares", a
 });
 
 test("the check lists all problems together", async () => {
+  harness.nowMs += 600_000; // The link is no longer starting.
   await reportReplication("error 1062");
   reportInventory({ rejectedSecrets: ["app"] });
   addUser("api", "The password differs.");

@@ -7,7 +7,7 @@ import type { KubeObject, KubeObjectRef } from "../../lib/kube/objects";
 import { KubeError } from "../../lib/kube/port";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { ClusterWithRelatedResources } from "../../cli/plugin/status/clusterResources";
-import { applyJsonMergePatch } from "../kit/controller/fakes";
+import { merge } from "../kit/controller/mergePatch";
 import { FakeCliKubeApi, formatRbacResource } from "../kit/plugin/cliHarness";
 import { runAdmissionRules } from "./admission";
 
@@ -57,7 +57,8 @@ export class FakeConsoleKubeApi extends FakeCliKubeApi {
     this.put(copyCluster(degraded, "web", "storefront"));
   }
 
-  nowMs = (): number => FIXTURE_START_TIME_MS + this.simulatedElapsedMs + Date.now() - this.startedAtMs;
+  override readonly nowMs = (): number =>
+    FIXTURE_START_TIME_MS + this.simulatedElapsedMs + Date.now() - this.startedAtMs;
 
   /** Returns the query statistics that the primary's agent would report. */
   getTopStatements(): TopStatementsReport {
@@ -87,7 +88,7 @@ export class FakeConsoleKubeApi extends FakeCliKubeApi {
     const before = await this.get<T>(ref);
     if (!before) throw new KubeError(404, "patch", "not found");
     if (!this.isAllowed("patch", formatRbacResource(ref))) return super.dryRunPatch(ref, change);
-    const next = applyJsonMergePatch(before, change) as T;
+    const next = merge(before, change);
     await this.admit(next, before);
     return next;
   }

@@ -88,6 +88,7 @@ test("retries a failing deletion with growing delays and reports it in the statu
     await harness.sweep();
     if (harness.jobs().length > 0) {
       tries.push(Math.round((harness.nowMs - beganMs) / 60_000));
+      harness.kube.collectGarbage();
       harness.startJobs();
       harness.finishJob(JOB, { error: "read-only." }, 1);
       await harness.sweep();

@@ -97,7 +97,7 @@ test("names every instance with a rejected pod in Stalled, until the pods exist"
     harness.kube.put({
       ...failed(MISSING_LIMITS_ERROR, 5),
       metadata: { name: `${name}.1`, namespace: "retail" },
-      involvedObject: { uid: `uid-${name}` },
+      involvedObject: { kind: "StatefulSet", uid: `uid-${name}` },
     } as StoredKubeEvent);
   }
   const result = await harness.reconcile();

@@ -30,7 +30,6 @@ import type { ControllerSettings } from "../../../capabilities/core/cluster/sett
 import { merge } from "./mergePatch";
 
 export { FakeKube } from "./apiServer";
-export { merge as applyJsonMergePatch } from "./mergePatch";
 
 export const SAMPLE_CONTROLLER_SETTINGS: ControllerSettings = {
   images: readInstallationImages({
