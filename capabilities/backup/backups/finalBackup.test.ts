@@ -93,7 +93,7 @@ test("reports a failed final backup, keeps the cluster and retries after ten min
   expect(harness.condition("Ready").status).toBe("True");
   harness.nowMs += 600_000;
   await harness.reconcile();
-  expect(listBackups().map(({ metadata }) => metadata.name)).toEqual(["shop-final-202611211210"]);
+  expect(harness.listLiveBackupNames()).toEqual(["shop-final-202611211210"]);
   expect(harness.listStatefulSetNames()).toEqual(SAMPLE_VOTER_NAMES);
 });
 

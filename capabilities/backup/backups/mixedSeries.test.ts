@@ -30,7 +30,9 @@ test.each([
 ])("a backup from %s runs the image of that instance, MySQL %s", async (from, series) => {
   harness.applySpec({ ...harness.cluster().spec, version: "8.4" });
   harness.cluster().metadata.annotations!["porpoise.dev/upgrade-checked"] = "8.4";
-  await harness.reconcileTimes(2);
+  await harness.reconcile();
+  harness.syncStatefulSets();
+  await harness.reconcile();
   harness.syncStatefulSets();
   expect(harness.kube.find<Pod>("Pod retail/shop-2-0")?.spec?.containers[0]?.image).toMatch(/:8\.4$/);
   harness.createBackup("during", { from });

@@ -22,7 +22,7 @@ function finish(name: string, phase: "Succeeded" | "Failed", store?: string, use
     phase,
     endTime: new Date(harness.nowMs).toISOString(),
     store: SAMPLE_BACKUP_STORES.stores?.find((one) => one.name === usedStore),
-    conditions: [{ type: "Failed", message: "Access denied." }],
+    conditions: [{ type: "Failed", status: "True", message: "Access denied." }],
   };
   harness.kube.putStatus(harness.backup(name)!, status);
   return reason();

@@ -16,6 +16,7 @@ const JOB = "nightly-00000001";
 const status = () => harness.backup("nightly")?.status;
 
 async function fail(): Promise<void> {
+  harness.kube.collectGarbage();
   harness.startJobs();
   await harness.reconcile();
   harness.finishJob(JOB, { error: "s3: access denied." }, 1);

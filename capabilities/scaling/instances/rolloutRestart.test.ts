@@ -1,13 +1,8 @@
 /** Tests `kubectl rollout restart statefulset` with full reconciles. */
 import { beforeEach, expect, test } from "vitest";
-import type { KubeObject } from "../../../lib/kube/objects";
 import { SAMPLE_VOTER_NAMES, ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
 
 const KUBECTL_RESTARTED_AT = "kubectl.kubernetes.io/restartedAt";
-
-interface TemplatedStatefulSet extends KubeObject {
-  readonly spec: { readonly template: KubeObject };
-}
 
 let harness: ClusterTestHarness;
 beforeEach(async () => {
@@ -19,13 +14,14 @@ beforeEach(async () => {
 const listDeletedPods = () =>
   harness.listDeleteCalls("Pod").map((call) => call.replace("delete Pod retail/", ""));
 
-/** Patches the instances' StatefulSets as kubectl does. */
-function restart(at: string, ...names: string[]): void {
-  for (const set of harness.kube.all("StatefulSet") as TemplatedStatefulSet[]) {
+/** Patches the instances' StatefulSets as kubectl does, and lets Kubernetes observe the change. */
+async function restart(at: string, ...names: string[]): Promise<void> {
+  for (const set of harness.kube.all("StatefulSet")) {
     if (!names.includes(set.metadata.name)) continue;
     const annotations = { [KUBECTL_RESTARTED_AT]: at };
     harness.kube.update(set, { spec: { template: { metadata: { annotations } } } });
   }
+  await next();
 }
 
 async function next(): Promise<void> {
@@ -34,7 +30,7 @@ async function next(): Promise<void> {
 }
 
 test("restarts each instance once: the replicas in turn, and the primary after a switchover", async () => {
-  restart("2026-11-21T12:00:00Z", ...SAMPLE_VOTER_NAMES);
+  await restart("2026-11-21T12:00:00Z", ...SAMPLE_VOTER_NAMES);
   await next();
   expect(listDeletedPods()).toEqual(["shop-2-0"]);
   expect(harness.events("Restarted")).toEqual(["Restarting shop-2: requested by kubectl rollout restart."]);
@@ -53,11 +49,11 @@ test("restarts each instance once: the replicas in turn, and the primary after a
 test("restarts a single instance on every request, regardless of update.strategy", async () => {
   harness.applySpec({ update: { strategy: "onDelete" } });
   harness.simulateHealthyMembers();
-  restart("2026-11-21T12:00:00Z", "shop-1");
+  await restart("2026-11-21T12:00:00Z", "shop-1");
   await next();
   await next();
   expect(listDeletedPods()).toEqual(["shop-1-0"]);
-  restart("2026-11-21T13:00:00Z", "shop-1");
+  await restart("2026-11-21T13:00:00Z", "shop-1");
   await next();
   expect(listDeletedPods()).toEqual(["shop-1-0", "shop-1-0"]);
 });
@@ -65,11 +61,11 @@ test("restarts a single instance on every request, regardless of update.strategy
 test("ignores a restart request that an earlier release ignored", async () => {
   for (const set of harness.kube.all("StatefulSet"))
     harness.kube.put({ ...set, metadata: { ...set.metadata, annotations: {} } });
-  restart("2026-01-01T00:00:00Z", ...SAMPLE_VOTER_NAMES);
+  await restart("2026-01-01T00:00:00Z", ...SAMPLE_VOTER_NAMES);
   harness.nowMs += 60_000;
   for (let runs = 0; runs < 3; runs++) await next();
   expect(listDeletedPods()).toEqual([]);
-  restart("2026-11-21T12:00:00Z", "shop-2");
+  await restart("2026-11-21T12:00:00Z", "shop-2");
   await next();
   expect(listDeletedPods()).toEqual(["shop-2-0"]);
 });

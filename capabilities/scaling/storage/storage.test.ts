@@ -232,6 +232,7 @@ describe("volume claim templates", () => {
     expect(harness.kube.calls.filter((call) => call.startsWith("release "))).toEqual([]);
     expect(harness.requestedSizes()).toEqual(["20Gi", "20Gi", "20Gi"]);
     await harness.kube.patch(ref, { metadata: { ownerReferences: null } });
+    harness.syncStatefulSets();
     await harness.reconcile();
     expect(harness.kube.calls).toContain("release StatefulSet retail/shop-0");
   });
