@@ -117,7 +117,7 @@ export class FakeKube implements KubeClient {
   }
 
   async create(object: KubeObject): Promise<KubeObject | false> {
-    return !this.objects.has(keyOf(object)) && this.write(object);
+    return !this.objects.has(keyOf(object)) && this.write(omitServerFields(object));
   }
 
   async dryRunCreate<T extends KubeObject>(object: T): Promise<T> {
@@ -235,6 +235,12 @@ export class FakeKube implements KubeClient {
     const object = this.find(describeObjectRef(ref));
     return uid === undefined || uid === object?.metadata.uid ? object : undefined;
   }
+}
+
+/** Removes the metadata that the API server assigns. */
+export function omitServerFields<T extends KubeObject>(object: T): T {
+  const metadata = { uid: null, resourceVersion: null, creationTimestamp: null, generation: null };
+  return merge(object, { metadata });
 }
 
 /** Every change of the spec is a new generation. A test may also give a later one. Returns 0 without a spec. */

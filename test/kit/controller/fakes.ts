@@ -27,9 +27,8 @@ import {
 } from "../../../lib/agentClient/client";
 import type { KubeObject } from "../../../lib/kube/objects";
 import type { ControllerSettings } from "../../../capabilities/core/cluster/settings";
-import { merge } from "./mergePatch";
 
-export { FakeKube } from "./apiServer";
+export { FakeKube, omitServerFields } from "./apiServer";
 
 export const SAMPLE_CONTROLLER_SETTINGS: ControllerSettings = {
   images: readInstallationImages({
@@ -264,12 +263,6 @@ export class FakeAgents implements AgentClient {
   private parseInstanceName(host: string): string {
     return host.split(".")[0]?.replace(/-0$/, "") ?? "";
   }
-}
-
-/** Removes the metadata that the API server assigns. */
-export function omitServerFields<T extends KubeObject>(object: T): T {
-  const metadata = { uid: null, resourceVersion: null, creationTimestamp: null, generation: null };
-  return merge(object, { metadata });
 }
 
 /**
