@@ -26,7 +26,7 @@ const READY_TIMEOUT_MS = 240_000;
 const NO_CREDENTIALS = { certificate: "", key: "", authority: "" };
 
 export class LoopbackAccountsController {
-  readonly kube = new FakeKube();
+  readonly kube = new FakeKube(() => this.now().getTime());
   readonly logLines: string[] = [];
   /** How far the controller's clock is ahead of real time. */
   clockSkewMs = 0;
