@@ -42,23 +42,49 @@ const HEALTHY_TIMEOUT_MS = 300_000;
 const [JOB_ORDINAL, ARCHIVE_ORDINAL] = [8, 9];
 const KEY = "0123456789abcdef".repeat(4);
 
+interface BackupTestbedParts {
+  readonly cluster: FaultTestCluster;
+  readonly store: TestStore;
+  readonly service: LoopbackService;
+  readonly jobPod: BackupJobPod;
+  readonly archive: ArchivePod;
+  readonly writers: GtidTrackingWriters;
+  readonly mysqld: JobMysqldConfig;
+  readonly fullBackupEvery: number;
+}
+
 export class BackupTestbed {
   readonly succeededBackups: SucceededBackup[] = [];
   /** The usual duration of each task without faults, so that faults can start while it runs. */
   readonly usualDurationsMs = { backup: 8_000, restore: 8_000 };
   private backupCount = 0;
 
-  private constructor(
-    readonly cluster: FaultTestCluster,
-    readonly store: TestStore,
-    private readonly service: LoopbackService,
-    /** The pod that runs Jobs, one at a time. */
-    readonly jobPod: BackupJobPod,
-    readonly archive: ArchivePod,
-    readonly writers: GtidTrackingWriters,
-    readonly mysqld: JobMysqldConfig,
-    private readonly fullBackupEvery: number,
-  ) {}
+  private constructor(private readonly parts: BackupTestbedParts) {}
+
+  get cluster(): FaultTestCluster {
+    return this.parts.cluster;
+  }
+
+  get store(): TestStore {
+    return this.parts.store;
+  }
+
+  get archive(): ArchivePod {
+    return this.parts.archive;
+  }
+
+  get writers(): GtidTrackingWriters {
+    return this.parts.writers;
+  }
+
+  /** The pod that runs Jobs, one at a time. */
+  get jobPod(): BackupJobPod {
+    return this.parts.jobPod;
+  }
+
+  get mysqld(): JobMysqldConfig {
+    return this.parts.mysqld;
+  }
 
   recordDuration(task: "backup" | "restore", ms: number): void {
     this.usualDurationsMs[task] = (this.usualDurationsMs[task] + ms) / 2;
@@ -114,7 +140,7 @@ export class BackupTestbed {
     });
     const writers = new GtidTrackingWriters(cluster, createSeededRandom(number + 1));
     const mysqld = await createMysqldWrapper(shared, directory);
-    return new BackupTestbed(cluster, store, service, jobPod, archive, writers, mysqld, fullBackupEvery);
+    return new BackupTestbed({ cluster, store, service, jobPod, archive, writers, mysqld, fullBackupEvery });
   }
 
   /** Chooses a healthy replica as the backup source, as the controller does. */
@@ -150,7 +176,7 @@ export class BackupTestbed {
 
   /** Returns the path of the latest full backup, or undefined if another full backup is due. */
   private chooseBase(): string | undefined {
-    if (this.succeededBackups.length % this.fullBackupEvery === 0) return undefined;
+    if (this.succeededBackups.length % this.parts.fullBackupEvery === 0) return undefined;
     return this.succeededBackups.filter(({ result }) => result.base === undefined).at(-1)?.path;
   }
 
@@ -197,7 +223,7 @@ export class BackupTestbed {
     await this.archive.close();
     await this.archive.pod.close();
     await this.jobPod.close();
-    this.service.close();
+    this.parts.service.close();
     await this.store.close();
     await this.cluster.close();
   }

@@ -126,7 +126,8 @@ export function startHistoryClients(options: HistoryClientOptions): WriteLoop<Co
     writers: planners.length,
     connect: (writer) => connect(writer + 1),
     async write(connection, { writer }) {
-      const planOperation = planners[writer] as () => PlannedOperation;
+      const planOperation = planners[writer];
+      if (!planOperation) throw new Error(`there is no client ${writer + 1}`);
       const { request, sql, values, readResult } = planOperation();
       const call = { value: "", expected: "", found: false, ...request, client: writer + 1, call: nowNs() };
       try {

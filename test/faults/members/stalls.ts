@@ -62,7 +62,8 @@ export function planStallIncident(
   position: number,
 ): FaultIncidentPlan {
   const random = createSeededRandom(first.seed);
-  const kind = STALL_KINDS[position % STALL_KINDS.length] as StallKind;
+  const kind = STALL_KINDS[position % STALL_KINDS.length];
+  if (!kind) throw new Error(`invalid position ${position}`);
   const { fault, load = "none", forcesFailover } = kind;
   const stall: PlannedFault = {
     ...first,

@@ -19,7 +19,7 @@ async function runWriter(
     async write(_, { seq }): Promise<{ id: string }> {
       const response = responses.shift();
       if (responses.length === 0) void loop.stop();
-      if (response !== "ok") throw response;
+      if (response instanceof Error) throw response;
       return { id: `row-${seq}` };
     },
     getPauseMs: () => 0,

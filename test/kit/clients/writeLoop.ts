@@ -77,21 +77,18 @@ export class WriteLoop<Connection extends Destroyable, Result extends object = o
     let connectionCount = 0;
     for (let seq = 1; this.isRunning; seq += 1) {
       let startedAtMs = now();
-      let stage: UnacknowledgedWrite["stage"] = connection ? "laterStatement" : "connect";
+      const statementStage = connection ? "laterStatement" : "firstStatement";
+      let stage: UnacknowledgedWrite["stage"] = "connect";
       let attempt: WriteAttempt<Result>;
       try {
-        if (!connection) {
-          connection = await connect(writer, connectionCount++);
-          if (!this.isRunning) break;
-          stage = "firstStatement";
-          startedAtMs = now();
-        }
+        connection ??= await connect(writer, connectionCount++);
+        if (!this.isRunning) break;
+        stage = statementStage;
+        startedAtMs = now();
         const result = await write(connection, { writer, seq });
         attempt = { ...result, writer, seq, startedAtMs, finishedAtMs: now(), outcome: "acknowledged" };
       } catch (error) {
-        const outcome = stage === "connect" || statementHadNoEffect(error) ? "failed" : "unknown";
-        const failure = { stage, code: getErrorCode(error), message: formatThrownValue(error) };
-        attempt = { ...failure, writer, seq, startedAtMs, finishedAtMs: now(), outcome };
+        attempt = { ...describeFailure(error, stage), writer, seq, startedAtMs, finishedAtMs: now() };
       }
       this.record(attempt);
       if (!(keepsConnection?.(attempt) ?? attempt.outcome === "acknowledged")) {
@@ -122,7 +119,11 @@ const NO_EFFECT_ERRNOS = new Set<unknown>([1290, 1836, 3032, 1146, 1205, 1213, 1
 export const statementHadNoEffect = (error: unknown): boolean =>
   NO_EFFECT_ERRNOS.has((error as { errno?: unknown }).errno);
 
-const getErrorCode = (error: unknown): string => String((error as { code?: unknown }).code ?? error);
+function describeFailure(error: unknown, stage: UnacknowledgedWrite["stage"]) {
+  const outcome = stage === "connect" || statementHadNoEffect(error) ? "failed" : "unknown";
+  const code = String((error as { code?: unknown }).code ?? error);
+  return { outcome, stage, code, message: formatThrownValue(error) } as const;
+}
 
 /** Counts the errors by code or by message. */
 export function countWriteErrors(
