@@ -153,7 +153,7 @@ export class LoopbackAccountsController {
   /** Simulates `kubectl edit secret`. */
   editSecret(name: string, values: Readonly<Record<string, string>>): void {
     const stored = this.kube.find<Secret>(`Secret ${NAMESPACE}/${name}`);
-    if (stored) this.kube.put({ ...stored, data: { ...stored.data, ...encodeSecretData(values) } } as Secret);
+    if (stored) this.kube.put({ ...stored, data: { ...stored.data, ...encodeSecretData(values) } });
   }
 
   /** `user` adds the label that allows that MySQLUser to use the Secret. */
