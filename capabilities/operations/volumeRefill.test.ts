@@ -117,7 +117,7 @@ test("falls back to cloning when the restore Job has not started after 15 minute
   await startRebuild();
   const [job] = harness.jobs();
   const creationTimestamp = new Date(harness.nowMs).toISOString();
-  harness.kube.update(job!, { metadata: { creationTimestamp } });
+  harness.kube.update(job, { metadata: { creationTimestamp } });
   harness.startJobs({ phase: "Pending" });
   harness.nowMs += 890_000;
   await harness.reconcile();

@@ -19,7 +19,7 @@ const find = (name: string) => harness.kube.find<Secret>(`Secret retail/${name}`
 const read = (name: string, key: string) => decodeSecretValue(find(name), key);
 
 function overwrite(name: string, key: string, value: string): void {
-  harness.kube.put({ ...find(name), data: { ...find(name).data, [key]: btoa(value) } } as Secret);
+  harness.kube.put({ ...find(name), data: { ...find(name).data, [key]: btoa(value) } });
 }
 
 /** Deletes the CA while the given members keep serving their certificate. Returns a function that reloads it. */

@@ -28,7 +28,7 @@ test("increments the count of a repeated event, and creates a new one for anothe
     at(10),
   );
   await recordKubeEvents({ kube }, buildSampleCluster({}, { uid: "another" }), [quorumLost], at(11));
-  const events = kube.all("Event") as Event[];
+  const events = kube.all<Event>("Event");
   expect(
     events.map(({ count, firstTimestamp, lastTimestamp }) => [count, firstTimestamp, lastTimestamp]),
   ).toEqual([

@@ -128,7 +128,7 @@ test("logs one line per decision, nothing for a no-op reconcile, and the failing
   expect(lines).toHaveLength(1);
 
   const stored = kube.find<DefaultedCluster>("MySQLCluster retail/shop");
-  kube.put({ ...stored!, spec: { ...stored!.spec, config: { max_connections: "300" } } } as DefaultedCluster);
+  kube.put({ ...stored!, spec: { ...stored!.spec, config: { max_connections: "300" } } });
   kube.rejectedKeys.add("ConfigMap retail/shop-config");
   const controller = new ClusterController(ports, log);
   controller.metrics = metrics;

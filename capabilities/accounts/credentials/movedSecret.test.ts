@@ -15,7 +15,7 @@ test("an app Secret restored from another namespace stops pointing at the origin
     ]),
   );
   const annotations = { ...expected.metadata.annotations, "porpoise.dev/namespace": "former" };
-  harness.kube.put({ ...expected, metadata: { ...expected.metadata, annotations }, data } as Secret);
+  harness.kube.put({ ...expected, metadata: { ...expected.metadata, annotations }, data });
   await harness.reconcile();
   expect(decodeSecretValue(read(), "host")).toContain(".retail.svc");
   expect(read().data).toEqual(expected.data);

@@ -8,7 +8,7 @@ test.each(["shop-system", "shop-root", "shop-app"])(
     const harness = new ClusterTestHarness();
     await harness.createReadyCluster();
     const original = harness.kube.find<Secret>(`Secret retail/${name}`)!;
-    harness.kube.put({ ...original, data: {} } as Secret);
+    harness.kube.put({ ...original, data: {} });
     await harness.reconcile();
     const cause = { reason: "SecretIncomplete", message: expect.stringContaining(name) };
     expect.soft(harness.condition("Stalled")).toMatchObject(cause);
@@ -33,7 +33,7 @@ test("restores the addresses in an app Secret that was overwritten with only the
   await harness.createReadyCluster();
   const original = harness.kube.find<Secret>("Secret retail/shop-app")!;
   const { username, password, database } = original.data ?? {};
-  harness.kube.put({ ...original, data: { username, password, database } } as Secret);
+  harness.kube.put({ ...original, data: { username, password, database } });
   await harness.reconcile();
   expect(harness.kube.find<Secret>("Secret retail/shop-app")?.data).toEqual(original.data);
 });

@@ -1,6 +1,5 @@
 /** Tests a replica cluster's logins through complete reconciles. */
 import { beforeEach, expect, test } from "vitest";
-import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import type { Secret } from "../../../lib/kube/objects";
 import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 import { OperationTestHarness } from "../../../test/kit/controller/operationHarness";
@@ -16,7 +15,7 @@ async function reconcileInPhase(
 ): Promise<void> {
   const annotations = { "porpoise.dev/cluster-id": "a" };
   const { spec, metadata } = buildSampleCluster(grant, { namespace: "east", uid: "east", annotations });
-  harness.kube.put({ apiVersion: "porpoise.dev/v1", kind: "MySQLCluster", metadata, spec } as MySQLCluster);
+  harness.kube.put({ apiVersion: "porpoise.dev/v1", kind: "MySQLCluster", metadata, spec });
   const site = { phase, epoch: 0, writer: "a", isCurrent: true };
   harness.agents.updateMember("shop-0", { site });
   harness.applySpec({ ...harness.cluster().spec, replicaOf: { cluster: "shop", namespace: "east" } });
@@ -65,7 +64,7 @@ test("a revoked replica cluster gets neither the new password nor a link when it
 
   await reconcileInPhase("follows", {});
   const data = { password: Buffer.from("changed").toString("base64") };
-  harness.kube.put({ ...harness.kube.find<Secret>("Secret east/shop-app")!, data } as Secret);
+  harness.kube.put({ ...harness.kube.find<Secret>("Secret east/shop-app")!, data });
   await reconcileInPhase("follows", { allowedNamespaces: ["*"] });
   expect(decodeSecretValue(app(), "password")).toBe("theirs");
   expect(harness.kube.find("Secret retail/shop-link")).toBeUndefined();

@@ -102,7 +102,7 @@ describe("a MySQLUser's password", () => {
     await harness.reconcile();
     const former = harness.readSecret("api-mysql")["password"];
     const edited = harness.kube.find<Secret>("Secret retail/api-mysql")!;
-    harness.kube.put({ ...edited, data: { ...edited.data, password: btoa("edited") } } as Secret);
+    harness.kube.put({ ...edited, data: { ...edited.data, password: btoa("edited") } });
     await harness.reconcile();
     expect(
       harness

@@ -162,7 +162,7 @@ test("supports a MySQLUser name that is longer than a label value", async () => 
   expect(harness.describeStatus(`MySQLUser retail/${name}`)).toContain("Ready");
   const secret = `Secret retail/${name}-mysql`;
   const stored = harness.kube.find<Secret>(secret)!;
-  harness.kube.put({ ...stored, data: { ...stored.data, password: btoa("edited") } } as Secret);
+  harness.kube.put({ ...stored, data: { ...stored.data, password: btoa("edited") } });
   await harness.reconcile(3);
   expect(harness.readSecret(`${name}-mysql`)["uri"]).toContain(":edited@");
 });

@@ -82,7 +82,7 @@ test("accepts the previous password for the overlap after the app Secret is recr
   expect(await run({})).toEqual([]);
   const { metadata, ...secret } = kube.find<Secret>(APP)!;
   const data = { username: btoa("app"), password: btoa("another") };
-  kube.put({ ...secret, metadata: { ...metadata, uid: "another" }, data } as Secret);
+  kube.put({ ...secret, metadata: { ...metadata, uid: "another" }, data });
   const logins = await run({});
   expect([accepts(logins, "another"), accepts(logins, "first")]).toEqual([true, true]);
   expect(kube.all("Event")).toMatchObject([
@@ -108,7 +108,7 @@ test("reports a recreated system Secret once, from a reconcile that can write", 
   const system = { apiVersion: "v1", kind: "Secret", metadata, data: { password: btoa("x") } };
   kube.put(system);
   await run({});
-  kube.put({ ...system, metadata: { ...metadata, uid: "2" }, data: { password: btoa("y") } } as Secret);
+  kube.put({ ...system, metadata: { ...metadata, uid: "2" }, data: { password: btoa("y") } });
   const { create } = kube;
   kube.create = () => Promise.reject(new Error("only looking"));
   await expect(run({})).rejects.toThrow("only looking");

@@ -97,7 +97,7 @@ test("replaces a certificate that was issued for another account", async () => {
   await prepare();
   await prepare(user("web"));
   const [own, others] = [kube.find<Secret>(CLIENT)!, kube.find<Secret>("Secret retail/web-client")!];
-  kube.put({ ...own, data: others.data } as Secret);
+  kube.put({ ...own, data: others.data });
   expect(await subject()).toMatch(/^\/CN=api\./);
 });
 
@@ -115,7 +115,7 @@ test("deletes an unused client Secret, but keeps and reports an unrelated one", 
 
 test("reports a CA Secret without a private key", async () => {
   const stored = kube.find<Secret>("Secret retail/shop-ca")!;
-  kube.put({ ...stored, data: encoded({ "tls.crt": authority.certificate }) } as Secret);
+  kube.put({ ...stored, data: encoded({ "tls.crt": authority.certificate }) });
   expect(await prepare()).toBe(
     "Waiting for Secret shop-ca to contain tls.crt and tls.key, which are needed to sign the client certificate.",
   );

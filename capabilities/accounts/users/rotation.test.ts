@@ -81,7 +81,7 @@ describe("password rotation", () => {
     await harness.reconcile(1);
     const edited = harness.kube.find<Secret>("Secret retail/api-mysql")!;
     expect(harness.readSecret("api-mysql")["next-password"]).toBeDefined();
-    harness.kube.put({ ...edited, data: { ...edited.data, password: btoa("edited") } } as Secret);
+    harness.kube.put({ ...edited, data: { ...edited.data, password: btoa("edited") } });
     await harness.reconcile(4);
     expect(harness.readSecret("api-mysql")).toMatchObject({ password: "edited" });
     expect(harness.readSecret("api-mysql")["next-password"]).toBeUndefined();
@@ -94,7 +94,7 @@ test("applies a password edit that is concurrent with the controller's write", a
   harness.kube.create = async (object) => {
     const stored = await create(object);
     const created = harness.kube.find<Secret>("Secret retail/api-mysql")!;
-    harness.kube.put({ ...created, data: { ...created.data, password: btoa("edited") } } as Secret);
+    harness.kube.put({ ...created, data: { ...created.data, password: btoa("edited") } });
     harness.controller.onChanged(harness.kube.find("Secret retail/api-mysql")!);
     return stored;
   };
@@ -129,7 +129,7 @@ describe("the cluster's password policy", () => {
     await harness.reconcile();
     const edit = (password: string): void => {
       const stored = harness.kube.find<Secret>("Secret retail/api-mysql")!;
-      harness.kube.put({ ...stored, data: { ...stored.data, password: btoa(password) } } as Secret);
+      harness.kube.put({ ...stored, data: { ...stored.data, password: btoa(password) } });
     };
     edit("eleven char");
     await harness.reconcile(4);

@@ -118,7 +118,7 @@ describe("reports", () => {
   };
   const period = `segment 8 is missing from the store or damaged, so the archive does not cover the period between ${hole.after} and ${hole.until}`;
   const findEvents = (reason: string) =>
-    (harness.kube.all("Event") as StoredKubeEvent[]).filter((event) => event.reason === reason);
+    harness.kube.all<StoredKubeEvent>("Event").filter((event) => event.reason === reason);
 
   test("a hole that no backup follows in Recoverable", async () => {
     putBackup("retail/nightly", 1, {}, { endTime: hoursAgo(1) });

@@ -187,7 +187,7 @@ describe("B5: a backup is tied to the lifetime of one source pod", () => {
   function deleteBackupPod(): void {
     harness.kube.objects.delete(`Pod retail/${expectedJobName(1)}-x7k2p`);
     const [job] = harness.jobs();
-    harness.kube.putStatus(job!, { failed: 1 });
+    harness.kube.putStatus(job, { failed: 1 });
   }
 });
 

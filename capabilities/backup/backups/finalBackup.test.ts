@@ -28,7 +28,7 @@ function deleteCluster(finalizers = ["porpoise.dev/cleanup"]): void {
   harness.kube.update(cluster, { metadata: { deletionTimestamp, finalizers } });
 }
 
-const listBackups = () => harness.kube.all("MySQLBackup") as MySQLBackup[];
+const listBackups = () => harness.kube.all<MySQLBackup>("MySQLBackup");
 
 /** Simulates the watch, which announces each new backup. */
 function announceNewBackups(): string {

@@ -85,7 +85,7 @@ test("keeps the blocker that release 0.3.0 recorded when the check times out", a
   const conditions = [{ type: "Ready", status: "Unknown", reason: "Checking", message }];
   harness.kube.putStatus(harness.kube.find("MySQLBackupStore platform/main")!, { ...status(), conditions });
   const timedOut = [{ type: "Failed", status: "True", reason: "DeadlineExceeded" }];
-  harness.kube.putStatus(harness.jobs()[0]!, { conditions: timedOut });
+  harness.kube.putStatus(harness.jobs()[0], { conditions: timedOut });
   await harness.sweep();
   expect(status()?.conditions?.[0]?.message).toContain(`exceeded its deadline. Last status: ${message}`);
 });

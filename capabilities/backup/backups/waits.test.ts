@@ -267,7 +267,7 @@ describe("a MySQLBackupStore", () => {
     const reason = "Waiting for Kubernetes to create the Job's pod: violates PodSecurity";
     expect(status()?.conditions?.[0]?.message).toContain(reason);
     const conditions = [{ type: "Failed", status: "True", reason: "DeadlineExceeded" }];
-    harness.kube.putStatus(harness.jobs()[0]!, { conditions });
+    harness.kube.putStatus(harness.jobs()[0], { conditions });
     await harness.sweep();
     expect(status()).toMatchObject({ phase: "Unreachable" });
     expect(status()?.conditions?.[0]?.message).toContain(

@@ -3,7 +3,7 @@ import { beforeEach, expect, test } from "vitest";
 import { ANNOTATION, LABEL } from "../../../api/kinds/labels";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { MySQLBackupSchedule, MySQLBackupScheduleSpec } from "../../../api/kinds/mysqlbackupschedule";
-import type { MySQLCluster, MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
+import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";
 import { SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
 import { SAMPLE_CONTROLLER_SETTINGS } from "../../../test/kit/controller/fakes";
@@ -39,7 +39,7 @@ function putCluster(spec: MySQLClusterSpec = {}): void {
     metadata: { name: "shop", namespace: "retail", uid: "cluster-uid" },
     spec: { backup: SAMPLE_BACKUP_STORES, ...spec },
     status: { clusterId: "5e0c", image: "mysql:pinned", backup: { restorableFrom: "2026-11-14T00:00:00Z" } },
-  } as MySQLCluster);
+  });
 }
 
 function putBackup(name: string, ageHours: number, spec: object = {}, status: object = {}): MySQLBackup {
@@ -181,7 +181,7 @@ test.each([
     ...cluster,
     metadata: { ...cluster.metadata, ...metadata },
     status: { ...cluster.status, backup },
-  } as MySQLCluster);
+  });
   await applySchedule();
   expect(readStatus()?.message).toContain("Waiting for a successful backup");
 });
@@ -270,7 +270,7 @@ test("shows the Job's progress, and extends its deadline while it advances", asy
   await applySchedule();
   harness.startJobs();
   const [job] = harness.jobs();
-  harness.kube.update(job!, { metadata: { creationTimestamp: now().toISOString() } });
+  harness.kube.update(job, { metadata: { creationTimestamp: now().toISOString() } });
   harness.nowMs += 20 * HOUR_MS;
   const progress = { bytes: 1_024, totalBytes: 4_096, bytesPerSecond: 1, advancedAtMs: harness.nowMs };
   harness.reportJobProgress(job.metadata.name, { phase: "fetching", ...progress });

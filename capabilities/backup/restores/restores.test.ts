@@ -95,7 +95,7 @@ describe("preparing an in-place restore", () => {
 
   test("chooses the instance on the only node that can mount the store's volume", async () => {
     const claim = { apiVersion: "v1", kind: "PersistentVolumeClaim" };
-    for (const pod of harness.kube.all("Pod") as Pod[])
+    for (const pod of harness.kube.all<Pod>("Pod"))
       harness.kube.put({
         ...pod,
         spec: { ...pod.spec, nodeName: pod.metadata.name.replace("shop-", "node-") },

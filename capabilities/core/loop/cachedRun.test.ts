@@ -6,7 +6,7 @@ import { describeWatches } from "../../permissions";
 import { listCachedKinds } from "../../watching";
 import { CachedReconcileRunner, ReadOnlyReconcile } from "./cachedRun";
 import { buildSampleCluster, FakeKube } from "../../../test/kit/controller/fakes";
-import type { MySQLCluster, MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
+import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import { ArchiveTestHarness } from "../../../test/kit/controller/archiveHarness";
 import { SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
 import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";

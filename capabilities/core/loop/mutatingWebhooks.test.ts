@@ -69,7 +69,7 @@ async function reconcileWhileIdle(): Promise<string[]> {
 }
 
 test("neither reapplies nor restarts anything that a webhook has mutated", async () => {
-  const [set] = kube.all("StatefulSet") as StatefulSet[];
+  const [set] = kube.all<StatefulSet>("StatefulSet");
   expect(set?.spec?.template.spec?.containers.map(({ image }) => image)).toEqual([
     "mirror.corp/localhost/porpoise/mysql:9.7",
     "mirror.corp/istio:1",

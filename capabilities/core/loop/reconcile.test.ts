@@ -294,7 +294,7 @@ test("creates nothing for a paused cluster", async () => {
 test("renews certificates but changes nothing else in a cluster that is paused for months", async () => {
   await ready();
   const secret = () => decodeSecretValue(kube.find<Secret>("Secret retail/shop-agent"), "tls.crt");
-  kube.put({ ...cluster()!, spec: { paused: true, instances: 5 } } as MySQLCluster);
+  kube.put({ ...cluster()!, spec: { paused: true, instances: 5 } });
   const before = secret();
   await reconcileCluster(dependencies, KEY);
   expect(secret()).toBe(before);
@@ -323,7 +323,7 @@ test("reports a static option as pending, and sends a dynamic option to the agen
   kube.put({
     ...cluster()!,
     spec: { config: { innodb_page_cleaners: 4, max_connections: 77 } },
-  } as MySQLCluster);
+  });
   await reconcileCluster(dependencies, KEY);
   expect(condition("ConfigApplied")).toMatchObject({ status: "False", reason: "RestartPending" });
   expect(condition("ConfigApplied")?.message).toContain("innodb_page_cleaners");

@@ -262,7 +262,7 @@ async function countSkippedResyncs(): Promise<number> {
 test("pauses while the pods may not have a changed password yet", async () => {
   await start();
   const secret = harness.kube.find<Secret>("Secret retail/shop-system")!;
-  harness.kube.put({ ...secret, data: { ...secret.data, "repl-password": btoa("changed") } } as Secret);
+  harness.kube.put({ ...secret, data: { ...secret.data, "repl-password": btoa("changed") } });
   expect(await countSkippedResyncs()).toBe(4);
   expect(probed[0]?.login.password).toBe("changed");
 });

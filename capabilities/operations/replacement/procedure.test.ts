@@ -139,7 +139,7 @@ test.each<[string, (cluster: NodeLossSimulation) => unknown]>([
   ["failover.replaceAfter is removed", (cluster) => cluster.patchSpec({ failover: { replaceAfter: null } })],
   [
     "the operation is cancelled",
-    ({ server, operations }) => server.update(operations[0]!, { spec: { cancel: true } }),
+    ({ server, operations }) => server.update(operations[0], { spec: { cancel: true } }),
   ],
 ])("keeps the volume and ends the operation if %s after the removal of the voter", async (_, interfere) => {
   const { cluster, old } = await requestReplacement();

@@ -43,7 +43,7 @@ describe("an emptyDir cluster of three", () => {
   test("has no volume claims, and reports healthy storage", async () => {
     await harness.reconcileTimes(2);
     expect(harness.kube.all("PersistentVolumeClaim")).toEqual([]);
-    const [set] = harness.kube.all("StatefulSet") as StatefulSet[];
+    const [set] = harness.kube.all<StatefulSet>("StatefulSet");
     expect(set?.spec).not.toHaveProperty("volumeClaimTemplates");
     expect(set?.spec?.template.spec?.volumes).toContainEqual({ name: "data", emptyDir: {} });
     expect(harness.condition("StorageHealthy")).toMatchObject({ status: "True" });

@@ -48,7 +48,7 @@ test("shortens the grace period of lingering pods only", async () => {
   const { status, metadata } = pod([ended, runs("tail")]);
   const { deletionTimestamp } = metadata;
   const going = { ...stored.metadata, deletionTimestamp, deletionGracePeriodSeconds: 120 };
-  harness.kube.put({ ...stored, status, metadata: going } as Pod);
+  harness.kube.put({ ...stored, status, metadata: going });
   const deletion = vi.spyOn(harness.kube, "delete");
   await harness.reconcile();
   expect(deletion).toHaveBeenCalledWith(expect.anything(), stored.metadata.uid, { graceSeconds: 1 });

@@ -98,7 +98,7 @@ test("names every instance with a rejected pod in Stalled, until the pods exist"
       ...failed(MISSING_LIMITS_ERROR, 5),
       metadata: { name: `${name}.1`, namespace: "retail" },
       involvedObject: { kind: "StatefulSet", uid: `uid-${name}` },
-    } as StoredKubeEvent);
+    });
   }
   const result = await harness.reconcile();
   expect(harness.condition("Stalled")).toEqual({

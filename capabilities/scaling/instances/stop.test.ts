@@ -14,10 +14,7 @@ interface ScaledStatefulSet extends KubeObject {
 }
 const sizes = () =>
   Object.fromEntries(
-    (harness.kube.all("StatefulSet") as ScaledStatefulSet[]).map((set) => [
-      set.metadata.name,
-      set.spec.replicas,
-    ]),
+    harness.kube.all<ScaledStatefulSet>("StatefulSet").map((set) => [set.metadata.name, set.spec.replicas]),
   );
 const phase = () => harness.cluster().status?.phase;
 const waits = () => harness.condition("Reconciling").message;
@@ -140,7 +137,7 @@ describe("stopping a cluster", () => {
     const fresh = new ClusterTestHarness();
     fresh.kube.put({ ...harness.cluster(), spec: { stopped: true }, status: {} } as never);
     await fresh.reconcile();
-    const replicas = (fresh.kube.all("StatefulSet") as ScaledStatefulSet[]).map(({ spec }) => spec.replicas);
+    const replicas = fresh.kube.all<ScaledStatefulSet>("StatefulSet").map(({ spec }) => spec.replicas);
     expect(replicas).toEqual([0, 0, 0]);
     expect(fresh.cluster().status?.phase).toBe("Stopped");
   });

@@ -61,7 +61,7 @@ class FullCluster extends ClusterTestHarness {
   }
 
   private simulateKubelet(): void {
-    for (const pod of this.kube.all("Pod") as Pod[]) {
+    for (const pod of this.kube.all<Pod>("Pod")) {
       const { name, annotations } = pod.metadata;
       const text = JSON.stringify(annotations);
       const isChanged = (this.lastPodState.get(name) ?? text) !== text;

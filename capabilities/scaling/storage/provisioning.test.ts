@@ -47,9 +47,7 @@ class ProvisionedCluster extends VolumeTestHarness {
   findClaim = (name: string) => this.kube.find<VolumeClaim>(`${PVC} retail/${name}`);
 
   listClaims = (): string[] =>
-    (this.kube.all(PVC) as VolumeClaim[]).map(
-      ({ spec, status }) => `${spec?.storageClassName} ${status?.phase}`,
-    );
+    this.kube.all<VolumeClaim>(PVC).map(({ spec, status }) => `${spec?.storageClassName} ${status?.phase}`);
 
   private provision(claim: VolumeClaim): VolumeClaim {
     const { storageClassName = "standard", resources } = claim.spec ?? {};
@@ -69,7 +67,7 @@ class ProvisionedCluster extends VolumeTestHarness {
   override syncStatefulSets(): void {
     super.syncStatefulSets();
     for (const claim of this.kube.all(PVC)) this.kube.put(this.provision(claim));
-    for (const pod of this.kube.all("Pod") as Pod[]) {
+    for (const pod of this.kube.all<Pod>("Pod")) {
       if (pod.spec?.restartPolicy === "Never") continue;
       const extra =
         pod.spec?.volumes?.flatMap((volume) => volume.persistentVolumeClaim?.claimName ?? []) ?? [];
@@ -98,11 +96,11 @@ class ProvisionedCluster extends VolumeTestHarness {
 
 /** Also assigns pods to a node, which trial pods need. A trial gets its node once its volumes can be provisioned. */
 class ScheduledCluster extends ProvisionedCluster {
-  listTrials = () => (this.kube.all("Pod") as Pod[]).filter(({ spec }) => spec?.restartPolicy === "Never");
+  listTrials = () => this.kube.all<Pod>("Pod").filter(({ spec }) => spec?.restartPolicy === "Never");
 
   override syncStatefulSets(): void {
     super.syncStatefulSets();
-    for (const pod of this.kube.all("Pod") as Pod[]) {
+    for (const pod of this.kube.all<Pod>("Pod")) {
       const classes = (pod.spec?.volumes ?? []).flatMap(
         ({ ephemeral, persistentVolumeClaim }) =>
           (ephemeral?.volumeClaimTemplate ?? this.findClaim(persistentVolumeClaim?.claimName ?? ""))?.spec

@@ -38,7 +38,7 @@ describe("operations", () => {
     steps = [];
     cli.onSleep = async () => {
       steps.shift()?.();
-      for (const one of harness.kube.all("MySQLOperation") as MySQLOperation[]) {
+      for (const one of harness.kube.all<MySQLOperation>("MySQLOperation")) {
         const operation = addServerMetadata(one, harness.nowMs);
         harness.kube.put(operation);
         harness.openOperations.update(operation);
@@ -116,7 +116,7 @@ test("backup prints its progress, size and location", async () => {
   let polls = 0;
   cli.onSleep = async () => {
     polls += 1;
-    for (const one of harness.kube.all("MySQLBackup") as MySQLBackup[]) {
+    for (const one of harness.kube.all<MySQLBackup>("MySQLBackup")) {
       const backup = addServerMetadata(one, harness.nowMs);
       harness.kube.put(backup);
       harness.openBackups.update(backup);
@@ -157,7 +157,7 @@ test("an in-place restore prints each step once and reports the Job's error", as
       ),
   ];
   cli.onSleep = async () => {
-    for (const one of harness.kube.all("MySQLRestore") as MySQLRestore[]) {
+    for (const one of harness.kube.all<MySQLRestore>("MySQLRestore")) {
       const restore = addServerMetadata(one, harness.nowMs);
       harness.kube.put(restore);
       harness.openRestores.update(restore);

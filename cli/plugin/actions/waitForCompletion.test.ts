@@ -21,7 +21,7 @@ const step = (name: string, message?: string) => ({
 function scheduleStatuses(...all: readonly MySQLOperationStatus[]): void {
   const left = [...all];
   cli.onSleep = () => {
-    const [operation] = cli.api.all("MySQLOperation") as MySQLOperation[];
+    const [operation] = cli.api.all<MySQLOperation>("MySQLOperation");
     const status = left.shift();
     const updated = operation && status && { ...operation, status };
     if (updated) cli.api.put(updated);
@@ -110,9 +110,8 @@ test("waiting survives a short API server outage and fails after a long one", as
   cli.onSleep = () => {
     polls += 1;
     cli.api.get = polls === 1 ? () => Promise.reject(away) : get;
-    const [operation] = cli.api.all("MySQLOperation") as MySQLOperation[];
-    if (polls > 2 && operation)
-      cli.api.put({ ...operation, status: { phase: "Succeeded", result: "done" } } as MySQLOperation);
+    const [operation] = cli.api.all<MySQLOperation>("MySQLOperation");
+    if (polls > 2 && operation) cli.api.put({ ...operation, status: { phase: "Succeeded", result: "done" } });
   };
   expect((await cli.runCommand("restart")).code).toBe(0);
 });

@@ -8,7 +8,7 @@ test("create prompts for omitted flags and uses the default for an empty answer"
   cli.promptReplies = ["5", "4Gi", "", ""];
   cli.onSleep = () => {
     const cluster = cli.api.find<MySQLCluster>("MySQLCluster retail/shop");
-    if (cluster) cli.api.put({ ...cluster, status: { phase: "Ready", ready: "5/5" } } as MySQLCluster);
+    if (cluster) cli.api.put({ ...cluster, status: { phase: "Ready", ready: "5/5" } });
   };
   const { out, code } = await cli.runCommand("create", "shop", "--storage=20Gi");
   expect(cli.api.find("MySQLCluster retail/shop")).toMatchObject({

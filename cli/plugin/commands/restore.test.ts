@@ -24,7 +24,7 @@ function putBackup(name: string, endTime: string, gtid?: string): void {
   cli.api.put(backup);
 }
 
-const restores = (): MySQLRestore[] => cli.api.all("MySQLRestore") as MySQLRestore[];
+const restores = (): MySQLRestore[] => cli.api.all<MySQLRestore>("MySQLRestore");
 const becomes = (status: MySQLRestoreStatus) => (): void => {
   const [updated] = restores().map((one) => ({ ...one, status }));
   if (updated) cli.api.put(updated);

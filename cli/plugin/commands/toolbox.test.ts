@@ -5,7 +5,7 @@ import { CliTestHarness } from "../../../test/kit/plugin/cliHarness";
 
 let cli: CliTestHarness;
 const setPodStatus = (status: Pod["status"]) => (): void => {
-  for (const pod of cli.api.all("Pod")) cli.api.put({ ...pod, status } as Pod);
+  for (const pod of cli.api.all("Pod")) cli.api.put({ ...pod, status });
 };
 const ready = setPodStatus({ phase: "Running", conditions: [{ type: "Ready", status: "True" }] });
 

@@ -45,7 +45,7 @@ test.each([
 test("create --production creates all objects, and leaves an existing one unchanged", async () => {
   const cli = new CliTestHarness();
   const [, schedule] = loadProductionExample();
-  cli.api.put({ ...schedule, spec: { cluster: "shop", schedule: "0 0 * * *" } } as typeof schedule);
+  cli.api.put({ ...schedule, spec: { cluster: "shop", schedule: "0 0 * * *" } });
   const { err, code } = await cli.runCommand(
     ...CREATE,
     "--store=s3://mysql",

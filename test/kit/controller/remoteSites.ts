@@ -1,6 +1,5 @@
 /** Adds clusters named shop in other namespaces, for disaster recovery tests of retail/shop. */
 import { ANNOTATION } from "../../../api/kinds/labels";
-import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { resourceNames } from "../../../api/kinds/names";
 import type { KubeObject } from "../../../lib/kube/objects";
 import { buildSampleCluster } from "./fakes";
@@ -19,7 +18,7 @@ export function addRemoteCluster(
     ...cluster,
     metadata: { ...cluster.metadata, annotations: { [ANNOTATION.clusterId]: id } },
     status: { primary: "shop-1" },
-  } as MySQLCluster);
+  });
   const secrets = [resourceNames.systemSecret, resourceNames.agentSecret, resourceNames.tlsSecret].map(
     (of) => `Secret retail/${of("shop")}`,
   );

@@ -1,5 +1,4 @@
 /** Carries out each step. Every step ends with the sites running, so that the product can react to it. */
-import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { toObjectRef } from "../../../lib/kube/objects";
 import { ApiServer } from "./apiServer";
 import { formatTime } from "./formats";
@@ -136,7 +135,7 @@ const ACTIONS: Actions = {
     if (site.archiveKeepDays === undefined) site.history!.purgedCount = site.history!.transactions.length;
     site.archiveKeepDays = keepDays;
     site.archiver = undefined;
-    site.kube.put({ ...findCluster(site.kube)!, spec: resources.buildClusterSpec(keepDays) } as MySQLCluster);
+    site.kube.put({ ...findCluster(site.kube)!, spec: resources.buildClusterSpec(keepDays) });
     await passTime(simulation, STEP_MS);
   },
 

@@ -88,7 +88,7 @@ export class Controller {
         validate: () => [],
         isBackupRequired: (backup) => isNeededByArchive(backup) || isUnderTest(backup),
         getCluster,
-        listClusters: () => kube.all("MySQLCluster") as MySQLCluster[],
+        listClusters: () => kube.all<MySQLCluster>("MySQLCluster"),
       },
     );
     // `finalise` takes the place of this loop, which would wait for Jobs.
@@ -193,7 +193,7 @@ export class Controller {
 }
 
 const listBackups = (kube: ApiServer, namespace: string | undefined): MySQLBackup[] =>
-  (kube.all("MySQLBackup") as MySQLBackup[]).filter(({ metadata }) => metadata.namespace === namespace);
+  kube.all<MySQLBackup>("MySQLBackup").filter(({ metadata }) => metadata.namespace === namespace);
 
 export interface ArchiverSettings {
   readonly store: BackupObjectStore;

@@ -108,5 +108,4 @@ export class StoreSimulation {
 
 export const formatTimestamp = (ms: number): string => new Date(ms).toISOString().replace(".000", "");
 
-export const listBackupResources = ({ kube }: Site): MySQLBackup[] =>
-  kube.all("MySQLBackup") as MySQLBackup[];
+export const listBackupResources = ({ kube }: Site): MySQLBackup[] => kube.all<MySQLBackup>("MySQLBackup");

@@ -209,8 +209,7 @@ describe("Secret ownership under the deletion policy", () => {
     ["shop-system", "shop-root", "shop-app"].map((name) =>
       secret(name)?.metadata.ownerReferences?.map(({ uid }) => uid),
     );
-  const edit = (volumes: "retain" | "delete") =>
-    kube.put({ ...cluster()!, spec: { deletion: { volumes } } } as MySQLCluster);
+  const edit = (volumes: "retain" | "delete") => kube.put({ ...cluster()!, spec: { deletion: { volumes } } });
 
   test("follows a policy change in either direction at the next reconcile", async () => {
     await createCluster();
