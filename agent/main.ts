@@ -115,7 +115,7 @@ async function main(): Promise<void> {
   };
   process.on("uncaughtException", onFatalError);
   process.on("unhandledRejection", onFatalError);
-  await writeClientOptions(env.paths.run, log);
+  await writeClientOptions(env.paths.runDirectory, log);
   const completedSwap = await finishPendingDataSwap(
     env.paths,
     () => killMysqldViaSupervisor(env.paths.supervisorSocket),
@@ -165,8 +165,9 @@ async function main(): Promise<void> {
       const storedIntent = intents.current();
       if (storedIntent) return agent.onIntent(storedIntent);
       // Without its IDs a replica cluster would find no site row about itself, and would open for writes.
-      const { clusterId, former } = store.durable;
-      if (clusterId !== "") mysql.setSite({ clusterIds: [clusterId, ...former], sourceCluster: undefined });
+      const { clusterId, formerClusterIds } = store.durable;
+      if (clusterId !== "")
+        mysql.setSite({ clusterIds: [clusterId, ...formerClusterIds], sourceCluster: undefined });
     },
     listen() {
       peers.listen((body, caller) => agent.topology.receiveMessage(body, caller));
@@ -201,7 +202,7 @@ function openPrimaryServiceWatcher(
     target,
     intent: () => intents.current(),
     readViaPeer: (peer) => fetchPrimaryAddresses(peers, peer),
-    markerFile: path.join(env.paths.run, "in-primary-service"),
+    markerFile: path.join(env.paths.runDirectory, "in-primary-service"),
     now: systemClock.now,
     log,
   });

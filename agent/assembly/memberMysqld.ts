@@ -45,7 +45,7 @@ export async function buildMemberMysqlOptions(
     memberId: store.durable.memberId,
     paths: {
       datadir: paths.datadir,
-      runDirectory: paths.run,
+      runDirectory: paths.runDirectory,
       socket: paths.mysqlSocket,
       supervisorSocket: paths.supervisorSocket,
       discardedDirectory: paths.discardedDirectory,
@@ -71,8 +71,8 @@ export async function buildMemberMysqlOptions(
     secrets: createCachedSecretsReader(paths.secrets),
     encryption: buildEncryptionOptions(env, () => intents.current()?.keyRotation),
     clusterUuids() {
-      const { clusterId, former, knownUuids, serverUuids } = store.durable;
-      return [...new Set([clusterId, ...former, ...knownUuids, ...serverUuids])];
+      const { clusterId, formerClusterIds, knownUuids, serverUuids } = store.durable;
+      return [...new Set([clusterId, ...formerClusterIds, ...knownUuids, ...serverUuids])];
     },
     peersSupportScrypt: () => doAllPeersSupportScrypt(env.instance, intents, peers),
     isIntendedVoter: () => getIntendedRole(env.instance) === "voter",

@@ -116,7 +116,7 @@ describe("recovery from quorum loss", () => {
     { name: "to be cloned", changedState: { durable: { cloning: true } }, reason: /has no usable data/ },
     {
       name: "diverged",
-      changedState: { durable: { quarantined: `${RAFT_CLUSTER_ID}:9` } },
+      changedState: { durable: { errantGtids: `${RAFT_CLUSTER_ID}:9` } },
       reason: /has diverged/,
     },
     {
@@ -152,7 +152,7 @@ describe("recovery from quorum loss", () => {
   });
 
   test("starts the mysqld of a waiting former primary, unless a majority is reachable", async () => {
-    state = sampleRaftState({ state: { mysqld: "down" }, durable: { tail: true } });
+    state = sampleRaftState({ state: { mysqld: "down" }, durable: { mayHaveTail: true } });
     statuses["x-1"] = { memberId: MEMBER_B, clusterId: RAFT_CLUSTER_ID };
     const reason = async (): Promise<unknown> => recovery.handle({ step: "plan" });
     expect(await reason()).toMatchObject({

@@ -23,7 +23,7 @@ const intent = { clusterId: "c", members: [], initialised: true, stopped: true }
 /** The last primary of a cluster that is closed to writes. */
 const closed: RaftState = {
   ...createInitialRaftState(
-    { ...createDurableRaftState("shop-0.a"), clusterId: "c", term: 4, ledTerm: 4, config },
+    { ...createDurableRaftState("shop-0.a"), clusterId: "c", term: 4, lastWonTerm: 4, config },
     undefined as never,
   ),
   mysqld: "running",

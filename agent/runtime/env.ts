@@ -47,7 +47,7 @@ export interface AgentPaths {
   readonly preparedDatadir: string;
   readonly preparedMarker: string;
   readonly formerDatadir: string;
-  readonly run: string;
+  readonly runDirectory: string;
   readonly mysqlSocket: string;
   readonly supervisorSocket: string;
   readonly config: string;
@@ -145,7 +145,7 @@ export function getPeerHost(env: AgentEnv, instance: string): string {
 
 function readPaths(env: EnvVariables): AgentPaths {
   const data = env[AGENT_OVERRIDE_ENV.data] ?? POD_PATHS.data;
-  const run = env[AGENT_OVERRIDE_ENV.run] ?? POD_PATHS.run;
+  const runDirectory = env[AGENT_OVERRIDE_ENV.run] ?? POD_PATHS.run;
   const onVolume = (name: string): string => path.join(data, path.relative(POD_PATHS.data, name));
   return {
     data,
@@ -155,10 +155,11 @@ function readPaths(env: EnvVariables): AgentPaths {
     preparedDatadir: onVolume(POD_PATHS.prepared),
     preparedMarker: onVolume(POD_PATHS.preparedNote),
     formerDatadir: onVolume(POD_PATHS.former),
-    run,
-    mysqlSocket: path.join(run, path.basename(POD_PATHS.mysqlSocket)),
+    runDirectory,
+    mysqlSocket: path.join(runDirectory, path.basename(POD_PATHS.mysqlSocket)),
     supervisorSocket:
-      env[AGENT_OVERRIDE_ENV.supervisorSocket] ?? path.join(run, path.basename(POD_PATHS.supervisorSocket)),
+      env[AGENT_OVERRIDE_ENV.supervisorSocket] ??
+      path.join(runDirectory, path.basename(POD_PATHS.supervisorSocket)),
     config: env[AGENT_OVERRIDE_ENV.config] ?? POD_PATHS.config,
     tls: env[AGENT_OVERRIDE_ENV.tls] ?? POD_PATHS.tls,
     agentTls: env[AGENT_OVERRIDE_ENV.agentTls] ?? POD_PATHS.agentTls,

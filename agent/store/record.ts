@@ -15,11 +15,11 @@ export interface HostBootRecord {
   /** The kernel's boot ID when mysqld was last started, or "" if it never was. */
   readonly bootId: string;
   /** mysqld may have acknowledged or executed transactions that are not on disk yet. */
-  readonly relaxed: boolean;
+  readonly isDurabilityRelaxed: boolean;
   /** mysqld was started and has not been seen to exit with all its writes flushed. */
-  readonly running: boolean;
+  readonly mayBeRunning: boolean;
   /** The data was restored, so its accounts still have the passwords from the time of the backup. */
-  readonly oldAccounts?: true;
+  readonly hasRestoredPasswords?: true;
 }
 
 export interface AgentStateRecord {
@@ -28,7 +28,11 @@ export interface AgentStateRecord {
   readonly host: HostBootRecord;
 }
 
-export const INITIAL_HOST_BOOT_RECORD: HostBootRecord = { bootId: "", relaxed: false, running: false };
+export const INITIAL_HOST_BOOT_RECORD: HostBootRecord = {
+  bootId: "",
+  isDurabilityRelaxed: false,
+  mayBeRunning: false,
+};
 
 /** Returns the record for an empty volume, which is a new member. `nonce` is 8 random hexadecimal digits. */
 export function createAgentStateRecord(instance: string, nonce: string): AgentStateRecord {
@@ -48,11 +52,11 @@ export function buildRecordAfterDataSwap(
   { durable, host }: AgentStateRecord,
   clusterId: string,
 ): AgentStateRecord {
-  const clean = { ...NO_UNACKNOWLEDGED_TAIL, cloning: false, recoverable: undefined, quarantined: "" };
+  const clean = { ...NO_UNACKNOWLEDGED_TAIL, cloning: false, recoverable: undefined, errantGtids: "" };
   return {
     format: 1,
     durable: { ...durable, ...clean, ...buildSoleMemberState(durable, clusterId) },
-    host: { ...host, running: false, oldAccounts: true },
+    host: { ...host, mayBeRunning: false, hasRestoredPasswords: true },
   };
 }
 
@@ -72,7 +76,9 @@ export const isPageCacheIntact = (host: HostBootRecord, { bootId, isNewPod }: Cu
 
 /** Checks whether a power loss or a volume failure may have destroyed transactions that the member acknowledged. */
 export function mayHaveLostUnflushedData(host: HostBootRecord, current: CurrentHost): boolean {
-  return host.running && host.relaxed && host.bootId !== "" && !isPageCacheIntact(host, current);
+  return (
+    host.mayBeRunning && host.isDurabilityRelaxed && host.bootId !== "" && !isPageCacheIntact(host, current)
+  );
 }
 
 /**
@@ -86,6 +92,24 @@ export const mustVolumeHaveData = ({ durable, host }: AgentStateRecord): boolean
 /** A disk writes this many bytes atomically. */
 export const DISK_SECTOR_BYTES = 512;
 
+/** The fields that have other names in the file. */
+const STORED_KEYS: Readonly<Record<string, string>> = {
+  formerClusterIds: "former",
+  lastWonTerm: "ledTerm",
+  mayHaveTail: "tail",
+  isTailCommitted: "uncut",
+  wasAsyncLeader: "lossy",
+  errantGtids: "quarantined",
+  removedVoters: "left",
+  votePromiseMs: "patienceMs",
+  isDurabilityRelaxed: "relaxed",
+  mayBeRunning: "running",
+  hasRestoredPasswords: "oldAccounts",
+} satisfies Partial<Record<keyof DurableRaftState | keyof HostBootRecord, string>>;
+
+const toStoredKeys = (fields: object): Fields =>
+  Object.fromEntries(Object.entries(fields).map(([key, value]) => [STORED_KEYS[key] ?? key, value]));
+
 /**
  * Serialises `state.json`. The previous release must be able to read the result, because the old bundle
  * continues from it if a new bundle fails.
@@ -94,10 +118,11 @@ export const DISK_SECTOR_BYTES = 512;
  * rest of the file does not move (stateFile.ts).
  */
 export function formatAgentStateRecord({ format, host, durable }: AgentStateRecord): string {
-  const { term, vote, ledTerm, receivedTerm, tail, lossy, patienceMs, config, ...steady } = durable;
+  const { config, ...rest } = durable;
+  const { term, vote, ledTerm, receivedTerm, tail, lossy, patienceMs, ...steady } = toStoredKeys(rest);
   const first = { term, vote, ledTerm, receivedTerm, tail, lossy, patienceMs };
   const termFirst = config && Object.assign({ term: config.term, version: config.version }, config);
-  const ordered = { format, host, durable: { ...first, config: termFirst, ...steady } };
+  const ordered = { format, host: toStoredKeys(host), durable: { ...first, config: termFirst, ...steady } };
   const text = JSON.stringify(ordered, undefined, 1);
   const end = text.indexOf('\n   "version"');
   return end < 0 ? text : text.slice(0, end).padEnd(DISK_SECTOR_BYTES) + text.slice(end);
@@ -136,23 +161,24 @@ function parseDurableState(value: unknown): DurableRaftState {
   return {
     memberId: readNonEmptyString(fields, "memberId"),
     clusterId: readString(fields, "clusterId"),
-    former: readStrings(fields, "former"),
+    formerClusterIds: readStrings(fields, "former"),
     term: readNonNegativeInteger(fields, "term"),
     vote: fields["vote"] === undefined ? undefined : readNonEmptyString(fields, "vote"),
     config: fields["config"] === undefined ? undefined : parseConfiguration(fields["config"]),
-    ledTerm: readNonNegativeInteger(fields, "ledTerm"),
-    tail: readBoolean(fields, "tail"),
-    uncut: readBoolean(fields, "uncut"),
-    ...(fields["lossy"] === true && { lossy: true }),
+    lastWonTerm: readNonNegativeInteger(fields, "ledTerm"),
+    mayHaveTail: readBoolean(fields, "tail"),
+    isTailCommitted: readBoolean(fields, "uncut"),
+    ...(fields["lossy"] === true && { wasAsyncLeader: true }),
     receivedTerm: readNonNegativeInteger(fields, "receivedTerm"),
     abstain: readBoolean(fields, "abstain"),
     cloning: readBoolean(fields, "cloning"),
     ...(fields["recoverable"] === true && { recoverable: true }),
-    quarantined: readGtidSet(fields, "quarantined"),
+    errantGtids: readGtidSet(fields, "quarantined"),
     serverUuids: readStrings(fields, "serverUuids"),
     knownUuids: readStrings(fields, "knownUuids"),
-    left: parseRemovedVoters(fields["left"]),
-    patienceMs: fields["patienceMs"] === undefined ? undefined : readNonNegativeInteger(fields, "patienceMs"),
+    removedVoters: parseRemovedVoters(fields["left"]),
+    votePromiseMs:
+      fields["patienceMs"] === undefined ? undefined : readNonNegativeInteger(fields, "patienceMs"),
   };
 }
 
@@ -178,11 +204,11 @@ function parseConfiguration(value: unknown): RaftConfiguration {
 
 function parseHostRecord(value: unknown): HostBootRecord {
   const fields = requireObject(value, "host");
-  const old = fields["oldAccounts"] === true && { oldAccounts: true as const };
+  const old = fields["oldAccounts"] === true && { hasRestoredPasswords: true as const };
   return {
     bootId: readString(fields, "bootId"),
-    relaxed: readBoolean(fields, "relaxed"),
-    running: readBoolean(fields, "running"),
+    isDurabilityRelaxed: readBoolean(fields, "relaxed"),
+    mayBeRunning: readBoolean(fields, "running"),
     ...old,
   };
 }

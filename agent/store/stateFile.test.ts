@@ -18,11 +18,19 @@ const path = (): string => join(directory, "state.json");
 
 const voters = [0, 1, 2].map((at) => `${"n".repeat(50)}-${at}.0123abcd`);
 const config = { voters, witnesses: [], k: 1, version: 4, term: 9 };
-const host = { bootId: "4a1f6f6c-0d0e-4d6b-9a55-5f0e1d2c3b4a", relaxed: true, running: true };
+const host = {
+  bootId: "4a1f6f6c-0d0e-4d6b-9a55-5f0e1d2c3b4a",
+  isDurabilityRelaxed: true,
+  mayBeRunning: true,
+};
 
-function record(change: Partial<DurableRaftState> = {}, relaxed = true): AgentStateRecord {
+function record(change: Partial<DurableRaftState> = {}, isDurabilityRelaxed = true): AgentStateRecord {
   const fresh = createAgentStateRecord("shop-0", "0123abcd");
-  return { ...fresh, host: { ...host, relaxed }, durable: { ...fresh.durable, term: 9, config, ...change } };
+  return {
+    ...fresh,
+    host: { ...host, isDurabilityRelaxed },
+    durable: { ...fresh.durable, term: 9, config, ...change },
+  };
 }
 
 /** Writes two records, checks that the second reads back, and returns whether it was written in place. */
@@ -42,11 +50,18 @@ async function isInPlace(
   return (await stat(path())).ino === before.ino;
 }
 
-const won = { term: 1e12, vote: voters[0], ledTerm: 1e12, receivedTerm: 1e12, tail: true, lossy: true };
+const won = {
+  term: 1e12,
+  vote: voters[0],
+  lastWonTerm: 1e12,
+  receivedTerm: 1e12,
+  mayHaveTail: true,
+  wasAsyncLeader: true,
+};
 
 test.each([
   ["a vote", record({ term: 10, vote: voters[1] })],
-  ["winning an election", record({ ...won, patienceMs: 120_000, config: { ...config, term: 1e12 } })],
+  ["winning an election", record({ ...won, votePromiseMs: 120_000, config: { ...config, term: 1e12 } })],
   ["clearing the relaxed flag", record({}, false)],
 ])("%s changes only the first sector of state.json and is written in place", async (_what, next) => {
   expect(formatAgentStateRecord(next).slice(DISK_SECTOR_BYTES)).toBe(

@@ -25,7 +25,7 @@ test("an empty volume gets a new member ID and keeps it", async () => {
 test("I3, I4: saved state is read back after reopening the store", async () => {
   const store = await openAgentStateStore(directory, "shop-0");
   const config = { term: 3, version: 1, voters: ["a", "b"], witnesses: [], k: 1 };
-  const durable = { ...store.durable, term: 7, vote: "shop-1.00000000", config, tail: true };
+  const durable = { ...store.durable, term: 7, vote: "shop-1.00000000", config, mayHaveTail: true };
   await store.save(durable);
   const again = await openAgentStateStore(directory, "shop-0");
   expect(again.durable).toEqual(durable);
@@ -34,7 +34,7 @@ test("I3, I4: saved state is read back after reopening the store", async () => {
 
 test("concurrent saves of the Raft state and the host record do not overwrite each other", async () => {
   const store = await openAgentStateStore(directory, "shop-0");
-  const host = { bootId: "b1", relaxed: true, running: true };
+  const host = { bootId: "b1", isDurabilityRelaxed: true, mayBeRunning: true };
   await Promise.all([store.save({ ...store.durable, term: 4 }), store.saveHost(host)]);
   const again = await openAgentStateStore(directory, "shop-0");
   expect([again.durable.term, again.bootRecord]).toEqual([4, host]);
@@ -100,14 +100,26 @@ test("state.json from the first release is read and rewritten without loss", asy
   // These fields are no longer used.
   const { openedTerm, relinquished, ...stored } = JSON.parse(text).durable;
   expect([openedTerm, relinquished]).toEqual([0, 0]);
-  expect(store.durable).toEqual(stored);
+  expect(store.durable).toMatchObject({ term: stored.term, lastWonTerm: 7, isTailCommitted: true });
   expect(store.bootRecord).toEqual({
     bootId: "4a1f6f6c-0d0e-4d6b-9a55-5f0e1d2c3b4a",
-    relaxed: true,
-    running: true,
+    isDurabilityRelaxed: true,
+    mayBeRunning: true,
   });
   await store.saveHost(store.bootRecord);
   expect(JSON.parse(await readFile(file(), "utf8")).durable).toEqual(stored);
+});
+
+test("the optional fields of state.json keep their released keys", async () => {
+  const { durable, host } = JSON.parse(
+    await readFile(join(__dirname, "testdata/state-format1.json"), "utf8"),
+  );
+  const stored = {
+    durable: { lossy: true, patienceMs: 900, recoverable: true },
+    host: { ...host, oldAccounts: true },
+  };
+  const text = JSON.stringify({ format: 1, ...stored, durable: { ...durable, ...stored.durable } });
+  expect(JSON.parse(formatAgentStateRecord(parseAgentStateRecord(text)))).toMatchObject(stored);
 });
 
 test("a state record survives formatting and parsing", () => {
@@ -115,7 +127,7 @@ test("a state record survives formatting and parsing", () => {
   expect(parseAgentStateRecord(formatAgentStateRecord(record))).toEqual(record);
 });
 
-const ran = { bootId: "b1", relaxed: false, running: false };
+const ran = { bootId: "b1", isDurabilityRelaxed: false, mayBeRunning: false };
 const config = { term: 1, version: 1, voters: ["a"], witnesses: [], k: 0 };
 test.each([
   { name: "mysqld has run on the volume", host: ran, durable: { config }, answers: true },
@@ -134,16 +146,24 @@ test.each([
 
 test.each([
   { name: "never started", host: INITIAL_HOST_BOOT_RECORD, unsafe: false },
-  { name: "power loss while relaxed", host: { bootId: "old", relaxed: true, running: true }, unsafe: true },
-  { name: "crash of the process only", host: { bootId: "now", relaxed: true, running: true }, unsafe: false },
+  {
+    name: "power loss while relaxed",
+    host: { bootId: "old", isDurabilityRelaxed: true, mayBeRunning: true },
+    unsafe: true,
+  },
+  {
+    name: "crash of the process only",
+    host: { bootId: "now", isDurabilityRelaxed: true, mayBeRunning: true },
+    unsafe: false,
+  },
   {
     name: "clean stop, then a reboot",
-    host: { bootId: "old", relaxed: true, running: false },
+    host: { bootId: "old", isDurabilityRelaxed: true, mayBeRunning: false },
     unsafe: false,
   },
   {
     name: "power loss with flushing on every commit",
-    host: { bootId: "old", relaxed: false, running: true },
+    host: { bootId: "old", isDurabilityRelaxed: false, mayBeRunning: true },
     unsafe: false,
   },
 ])("data is unsafe only after a power loss while relaxed: $name", ({ host, unsafe }) => {
@@ -154,7 +174,10 @@ test.each([
   { name: "an unclean stop while relaxed", relaxed: true, running: true, unsafe: true },
   { name: "a clean stop", relaxed: true, running: false, unsafe: false },
   { name: "an unclean stop with flushing on every commit", relaxed: false, running: true, unsafe: false },
-])("data in a new pod on the same machine is unsafe after $name: $unsafe", ({ relaxed, running, unsafe }) => {
-  const host = { bootId: "now", relaxed, running };
-  expect(mayHaveLostUnflushedData(host, { bootId: "now", isNewPod: true })).toBe(unsafe);
-});
+])(
+  "data in a new pod on the same machine is unsafe after $name: $unsafe",
+  ({ relaxed: isDurabilityRelaxed, running: mayBeRunning, unsafe }) => {
+    const host = { bootId: "now", isDurabilityRelaxed, mayBeRunning };
+    expect(mayHaveLostUnflushedData(host, { bootId: "now", isNewPod: true })).toBe(unsafe);
+  },
+);

@@ -50,15 +50,31 @@ export const PLACEHOLDER_SERVER_SOCKETS = { entrance: "entrance.sock", inside: "
 export const PROXY_BACKENDS = ["write", "read"] as const;
 export type ProxyBackendName = (typeof PROXY_BACKENDS)[number];
 
-/** Addresses in the pod, as "host:port". The keys are part of the pod template, so they cannot change. */
+/** The addresses in the pod, as "host:port", of the metadata server and of the backends that it reports. */
 export interface RouterMetadataConfig {
-  /** The metadata server. */
-  readonly asked: string;
-  /** The backend that the metadata reports as the primary. */
-  readonly write: string;
-  /** The backend that the metadata reports as the replica. */
-  readonly read: string;
+  readonly metadataAddress: string;
+  readonly primaryAddress: string;
+  readonly replicaAddress: string;
 }
+
+/** These keys are part of the pod template, so they cannot change. */
+type EncodedRouterMetadata = Readonly<Record<"asked" | "write" | "read", string>>;
+
+export const encodeRouterMetadata = (config: RouterMetadataConfig): EncodedRouterMetadata => ({
+  asked: config.metadataAddress,
+  write: config.primaryAddress,
+  read: config.replicaAddress,
+});
+
+export const decodeRouterMetadata = ({
+  asked,
+  write,
+  read,
+}: EncodedRouterMetadata): RouterMetadataConfig => ({
+  metadataAddress: asked,
+  primaryAddress: write,
+  replicaAddress: read,
+});
 
 /** The login of ProxySQL's admin socket. Each pod generates its password into this file beside the socket. */
 export const PROXYSQL_ADMIN_LOGIN = { user: "porpoise", passwordFile: "admin-password" } as const;
@@ -93,7 +109,7 @@ export interface HaproxySidecarConfig extends CommonSidecarConfig {
   /** HAProxy's health check options for read servers. */
   readonly check: string;
   /** Set if the pod also runs MySQL Router. */
-  readonly router?: RouterMetadataConfig;
+  readonly router?: EncodedRouterMetadata;
 }
 
 export interface ProxysqlSidecarConfig extends CommonSidecarConfig {

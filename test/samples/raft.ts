@@ -48,7 +48,7 @@ export function sampleRaftState({ durable, state }: StateOverrides = {}): RaftSt
     config: THREE_VOTER_CONFIG,
     serverUuids: [SERVER_UUID_A],
     knownUuids: [SERVER_UUID_A, SERVER_UUID_B, SERVER_UUID_C],
-    patienceMs: SAMPLE_RAFT_TUNING.electionMinMs,
+    votePromiseMs: SAMPLE_RAFT_TUNING.electionMinMs,
     ...durable,
   };
   return {
@@ -120,7 +120,7 @@ export const samplePeerState = (
 /** Member A as the writable leader of term 7. */
 export const sampleLeaderState = (role: Partial<LeaderRole> = {}, change: StateOverrides = {}): RaftState =>
   sampleRaftState({
-    durable: { ledTerm: 7, tail: true, vote: MEMBER_A, ...change.durable },
+    durable: { lastWonTerm: 7, mayHaveTail: true, vote: MEMBER_A, ...change.durable },
     state: { role: sampleLeaderRole(role), writable: true, ...change.state },
   });
 

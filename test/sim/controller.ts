@@ -103,9 +103,9 @@ export class SimulatedController {
     const { sim } = this;
     const leader = sim.writableLeader();
     for (const member of sim.members) {
-      const { clusterId, former, config } = member.durable;
-      if (former.includes(this.clusterId) && config !== undefined) {
-        this.formerClusterIds = former;
+      const { clusterId, formerClusterIds, config } = member.durable;
+      if (formerClusterIds.includes(this.clusterId) && config !== undefined) {
+        this.formerClusterIds = formerClusterIds;
         this.clusterId = clusterId;
         sim.trace?.(`the controller adopts cluster ${clusterId}`);
       }

@@ -44,12 +44,12 @@ test("a corrupt replica waits for an intact one whose timeout late heartbeats ha
   for (const seed of SEEDS) {
     const { sim, leader, f1: corrupt, f2: intact } = simulateDefaultCluster({ seed });
     corrupt.setCorrupt(true);
-    const { patienceMs } = intact.durable;
+    const { votePromiseMs } = intact.durable;
     for (let gap = 0; gap < 3; gap++) {
-      intact.freeze(1.2 * patienceMs);
-      sim.run(3 * patienceMs);
+      intact.freeze(1.2 * votePromiseMs);
+      sim.run(3 * votePromiseMs);
     }
-    expect(intact.durable.patienceMs).toBe(4 * patienceMs);
+    expect(intact.durable.votePromiseMs).toBe(4 * votePromiseMs);
     stopWrites(sim);
     loseNode(sim, leader);
     expect(waitForSuccessor(sim, leader).name, `with seed ${seed}`).toBe(intact.name);

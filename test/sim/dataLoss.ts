@@ -31,6 +31,6 @@ function areOthersIntact({ members }: ClusterSimulation, name: string): boolean 
       (!durable.abstain &&
         !durable.cloning &&
         !mysqld.volume.mayHaveLostWrites &&
-        durable.quarantined === ""),
+        durable.errantGtids === ""),
   );
 }

@@ -310,7 +310,7 @@ export function injectSimulatedFault(
 function actAsAdministrator(sim: ClusterSimulation): void {
   for (const member of sim.members) {
     const wrote = sim.nonDurableTransactions.some((tx) => member.mysqld.received.hasTransaction(tx));
-    if (member.durable.quarantined !== "" && wrote) member.post({ type: "rebuild" });
+    if (member.durable.errantGtids !== "" && wrote) member.post({ type: "rebuild" });
   }
   sim.clock.runAfter(1_000, () => actAsAdministrator(sim));
 }

@@ -80,8 +80,9 @@ export class InvariantChecker {
   checkPersistedState(before: DurableRaftState, after: DurableRaftState): void {
     if (before.memberId !== after.memberId) return;
     this.checkTermAndVote(before, after);
-    for (const { member } of before.left)
-      if (!after.left.some((one) => one.member === member)) this.recordExclusionPosition(before, member);
+    for (const { member } of before.removedVoters)
+      if (!after.removedVoters.some((one) => one.member === member))
+        this.recordExclusionPosition(before, member);
     this.checkStoredConfiguration(before, after);
   }
 
@@ -95,7 +96,7 @@ export class InvariantChecker {
   }
 
   private checkStoredConfiguration(before: DurableRaftState, after: DurableRaftState): void {
-    if (after.former.length > before.former.length) {
+    if (after.formerClusterIds.length > before.formerClusterIds.length) {
       if (after.config !== undefined) this.recordQuorumRecovery(before.clusterId, after);
       return; // The configurations of different clusters are not comparable.
     }
@@ -165,8 +166,8 @@ export class InvariantChecker {
   /** Checks a step of the Raft core, including election wins and configuration changes. */
   checkStep(member: string, before: RaftState, after: RaftState): void {
     if (after.durable.term < before.durable.term) this.fail("I3", `${member}: term went back in memory`);
-    if (after.durable.quarantined !== "" && this.servesReads(member))
-      this.fail("I9", `${member} serves reads though it holds ${after.durable.quarantined}`);
+    if (after.durable.errantGtids !== "" && this.servesReads(member))
+      this.fail("I9", `${member} serves reads though it holds ${after.durable.errantGtids}`);
     if (after.role.role === "leader" && before.role.role !== "leader")
       this.checkElectionWin(member, after, before);
     const [old, config] = [before.durable.config, after.durable.config];
@@ -335,10 +336,10 @@ export class InvariantChecker {
   checkReplicaAcknowledgement(source: string, voter: string, upTo: number): void {
     this.checkCount++;
     if (!this.groundTruth.mysqld(source).semisync) return;
-    const { config, left } = this.groundTruth.durable(source);
+    const { config, removedVoters } = this.groundTruth.durable(source);
     if (this.excludedReplicas.has(`${source}/${getInstanceName(voter)}`))
       this.fail("I6", `${source} counts an acknowledgement from ${voter}, which it had excluded`);
-    if (left.some(({ member }) => member === voter)) return;
+    if (removedVoters.some(({ member }) => member === voter)) return;
     // The acknowledgement was sent before the exclusion, so it covers nothing after the next marker.
     if (upTo <= (this.exclusionPositions.get(`${source}/${voter}`) ?? -1)) return;
     if (config !== undefined && (!config.voters.includes(voter) || config.witnesses.includes(voter)))

@@ -68,7 +68,9 @@ export const earlyAckReductionMutant = mutateCoreAfterStep((old, next) => {
 
 /** Forgets removed members immediately. */
 export const forgetRemovedMembersMutant = mutateCoreAfterStep((_old, next) =>
-  next.durable.left.length === 0 ? next : { ...next, durable: { ...next.durable, left: [] } },
+  next.durable.removedVoters.length === 0
+    ? next
+    : { ...next, durable: { ...next.durable, removedVoters: [] } },
 );
 
 /** Adds two voters in one change if two are available. */
@@ -105,12 +107,16 @@ export const recoveryKeepsClusterIdMutant = mutateCoreAfterStep((old, next, even
   if (event.type !== "recover" || next.durable === old.durable) return next;
   return {
     ...next,
-    durable: { ...next.durable, clusterId: old.durable.clusterId, former: old.durable.former },
+    durable: {
+      ...next.durable,
+      clusterId: old.durable.clusterId,
+      formerClusterIds: old.durable.formerClusterIds,
+    },
   };
 });
 
 /** A new leader does not know the members that left before its term. */
 export const forgetRemovedOnElectionMutant = mutateCoreAfterStep((old, next) => {
   const won = next.role.role === "leader" && old.role.role !== "leader";
-  return won ? { ...next, durable: { ...next.durable, left: [] } } : next;
+  return won ? { ...next, durable: { ...next.durable, removedVoters: [] } } : next;
 });

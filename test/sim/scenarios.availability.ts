@@ -21,7 +21,7 @@ export function simulateDefaultCluster(options: Options) {
   for (const member of cluster.sim.members) member.applyMs = 1;
   cluster.sim.run(1_000); // The promises that were made while mysqld was starting expire.
   cluster.sim.runUntil("every voter promises the minimum", 10_000, () =>
-    cluster.followers.every(({ durable }) => durable.patienceMs === DEFAULT_TUNING.electionMinMs),
+    cluster.followers.every(({ durable }) => durable.votePromiseMs === DEFAULT_TUNING.electionMinMs),
   );
   return cluster;
 }

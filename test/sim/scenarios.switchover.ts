@@ -50,7 +50,7 @@ export const uninterruptedSwitchoverScenario: SimulationScenario = (options) => 
   const { receiver } = other.mysqld;
   sim.runUntil("a new leader accepts writes", 1_000, hasLeaderOtherThan(sim, leader));
   sim.run(300);
-  if (successor.durable.ledTerm !== term + 1 || other.mysqld.receiver !== receiver)
+  if (successor.durable.lastWonTerm !== term + 1 || other.mysqld.receiver !== receiver)
     throw new Error(`transfer: ${sim.describe()}`);
   healAndSettleSimulation(sim);
 };

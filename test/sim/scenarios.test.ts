@@ -40,7 +40,7 @@ describe("a former primary", () => {
     leader.killMysqld("scenario");
     sim.run(60_000);
     expect(requireWritableLeader(sim)).not.toBe(leader);
-    expect([leader.mysqld.isUp, leader.durable.uncut]).toEqual([false, false]);
+    expect([leader.mysqld.isUp, leader.durable.isTailCommitted]).toEqual([false, false]);
     sim.network.heal();
     settleSimulation(sim);
     expect(listEventReasons(sim, leader)).toContain("Rewound");
@@ -55,8 +55,8 @@ describe("a former primary", () => {
     for (const [at, one] of followers.entries()) one.killPod(9_000 + at * 6_000);
     sim.network.heal();
     sim.run(8_500);
-    expect(leader.durable).toMatchObject({ tail: true, uncut: false });
-    sim.runUntil("the former primary starts without rewinding", 4_000, () => leader.durable.uncut);
+    expect(leader.durable).toMatchObject({ mayHaveTail: true, isTailCommitted: false });
+    sim.runUntil("the former primary starts without rewinding", 4_000, () => leader.durable.isTailCommitted);
     settleSimulation(sim);
     expect(requireWritableLeader(sim)).toBe(leader);
     for (const { mysqld } of sim.members)
@@ -71,7 +71,7 @@ describe("a former primary", () => {
     sim.runUntil(
       "the former primary starts without rewinding",
       11_000,
-      () => leader.durable.uncut && leader.mysqld.isUp,
+      () => leader.durable.isTailCommitted && leader.mysqld.isUp,
     );
     leader.killPod(20_000);
     sim.network.heal();
@@ -79,7 +79,7 @@ describe("a former primary", () => {
     expect(listEventReasons(sim, leader)).toEqual(
       expect.arrayContaining(["TransactionsDiscarded", "Cloned"]),
     );
-    expect(leader.durable.quarantined).toBe("");
+    expect(leader.durable.errantGtids).toBe("");
   });
 
   test("is fenced and never resumes its term if its agent restarts while mysqld is writable", () => {
@@ -288,18 +288,18 @@ describe("promotion and clones", () => {
     leader.post({ type: "transfer", to: f2.name, reason: "requested" });
     sim.runUntil("the switchover target accepts writes", 3_000, () => sim.writableLeader() === f2);
     sim.network.heal();
-    sim.runUntil("the errant transaction is detected", 2_000, () => f1.durable.quarantined !== "");
+    sim.runUntil("the errant transaction is detected", 2_000, () => f1.durable.errantGtids !== "");
     sim.run(3_000);
     expect(f1.mysqld).toMatchObject({ offline: true, receiver: undefined });
     f1.post({ type: "rebuild" });
     settleSimulation(sim);
-    expect(f1.durable.quarantined).toBe("");
+    expect(f1.durable.errantGtids).toBe("");
   });
 
   test("errant transactions on a replica are detected without a change of leader", () => {
     const { sim, leader, f1, f2 } = simulateHealthyCluster();
     f1.mysqld.writeErrantTransaction();
-    sim.runUntil("the errant transaction is detected", 2_000, () => f1.durable.quarantined !== "");
+    sim.runUntil("the errant transaction is detected", 2_000, () => f1.durable.errantGtids !== "");
     expect(f1.mysqld).toMatchObject({ offline: true, receiver: undefined });
     expect(listEventReasons(sim, f1)).toContain("Diverged");
     leader.post({ type: "transfer", to: f2.name, reason: "requested" });
@@ -310,7 +310,7 @@ describe("promotion and clones", () => {
     );
     f1.post({ type: "rebuild" });
     settleSimulation(sim);
-    expect(f1.durable.quarantined).toBe("");
+    expect(f1.durable.errantGtids).toBe("");
   });
 
   test("onDivergence: rebuild rebuilds a diverged replica automatically, but not twice within an hour", () => {
@@ -318,16 +318,16 @@ describe("promotion and clones", () => {
     sim.controller.rebuildDiverged = true;
     sim.run(3_000); // Wait for the new intent to arrive.
     f1.mysqld.writeErrantTransaction();
-    sim.runUntil("the errant transaction is detected", 2_000, () => f1.durable.quarantined !== "");
+    sim.runUntil("the errant transaction is detected", 2_000, () => f1.durable.errantGtids !== "");
     settleSimulation(sim);
-    expect(f1.durable.quarantined).toBe("");
+    expect(f1.durable.errantGtids).toBe("");
     expect(listEventReasons(sim, f1)).toEqual(
       expect.arrayContaining(["Diverged", "TransactionsDiscarded", "Cloned"]),
     );
     f1.mysqld.writeErrantTransaction();
-    sim.runUntil("the second errant transaction is detected", 2_000, () => f1.durable.quarantined !== "");
+    sim.runUntil("the second errant transaction is detected", 2_000, () => f1.durable.errantGtids !== "");
     sim.run(10_000);
-    expect(f1.durable).toMatchObject({ quarantined: expect.stringContaining(":") as string, cloning: false });
+    expect(f1.durable).toMatchObject({ errantGtids: expect.stringContaining(":") as string, cloning: false });
   });
 
   test("a nudge row releases a commit whose acknowledgement was lost with its connection", () => {

@@ -291,10 +291,11 @@ export class ClusterSimulation implements SimulatedReplicationHost {
     clock.runAfter(random.between(1, 40), () => {
       if (clock.now < this.apiDownUntil) return this.publishPrimary(member, term, as);
       const { version } = this.endpointSlice;
-      const { clusterId, former } = as;
+      const { clusterId, formerClusterIds } = as;
       // Only a cluster that was recovered from the slice's cluster may overwrite it.
       const other = this.endpointSlice.clusterId !== "" && this.endpointSlice.clusterId !== clusterId;
-      if (other ? !former.includes(this.endpointSlice.clusterId) : this.endpointSlice.term > term) return;
+      if (other ? !formerClusterIds.includes(this.endpointSlice.clusterId) : this.endpointSlice.term > term)
+        return;
       clock.runAfter(random.between(1, 60), () => {
         if (clock.now < this.apiDownUntil || this.endpointSlice.version !== version)
           return this.publishPrimary(member, term, as);
@@ -356,7 +357,7 @@ export class ClusterSimulation implements SimulatedReplicationHost {
   ): string | undefined {
     if (member === leader || member.isWitness) return undefined;
     const { mysqld, durable } = member;
-    if (durable.quarantined !== "") return `${member.name} is quarantined: ${durable.quarantined}`;
+    if (durable.errantGtids !== "") return `${member.name} is quarantined: ${durable.errantGtids}`;
     if (
       this.nonDurableTransactions.some(
         (tx) => mysqld.received.hasTransaction(tx) && !leader.mysqld.received.hasTransaction(tx),
@@ -457,8 +458,8 @@ function formatEvent(event: RaftEvent): string {
 
 function formatAction(action: RaftAction): string {
   if (action.do === "persist") {
-    const { term, vote, tail, uncut, abstain, cloning, quarantined } = action.durable;
-    return `persist ${JSON.stringify({ term, vote, tail, uncut, abstain, cloning, quarantined }, abbreviate)}`;
+    const { term, vote, mayHaveTail, isTailCommitted, abstain, cloning, errantGtids } = action.durable;
+    return `persist ${JSON.stringify({ term, vote, mayHaveTail, isTailCommitted, abstain, cloning, errantGtids }, abbreviate)}`;
   }
   if (action.do === "mysqld") return `VERB ${JSON.stringify(action.mysqldAction, abbreviate)}`;
   if (action.do === "send") return `send ${action.to} ${JSON.stringify(action.message, abbreviate)}`;

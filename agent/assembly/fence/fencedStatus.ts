@@ -12,10 +12,10 @@ export interface FencedStatusInput {
   readonly durable: {
     readonly memberId: string;
     readonly clusterId: string;
-    readonly former: readonly string[];
+    readonly formerClusterIds: readonly string[];
     readonly term: number;
     readonly config?: MemberStatus["configuration"];
-    readonly quarantined: string;
+    readonly errantGtids: string;
   };
   readonly disk: MemberStatus["disk"];
   readonly corruption?: MemberStatus["corruption"];
@@ -25,7 +25,7 @@ export interface FencedStatusInput {
 }
 
 export function buildFencedStatus({ durable, intent, fence, ...facts }: FencedStatusInput): MemberStatus {
-  const { memberId, clusterId, former, term, config, quarantined } = durable;
+  const { memberId, clusterId, formerClusterIds, term, config, errantGtids } = durable;
   const { by, since } = fence;
   return {
     name: facts.instance,
@@ -35,14 +35,14 @@ export function buildFencedStatus({ durable, intent, fence, ...facts }: FencedSt
     epoch: intent?.epoch,
     closed: intent?.stopped === true,
     clusterId: clusterId === "" ? undefined : clusterId,
-    formerClusterIds: former.length === 0 ? undefined : [...former],
+    formerClusterIds: formerClusterIds.length === 0 ? undefined : [...formerClusterIds],
     role: "unknown",
     term,
     configuration: config,
     ready: false,
     phase: `fenced by ${by} since ${since}; mysqld is stopped until the instance is unfenced`,
     mysqld: "down",
-    errant: quarantined,
+    errant: errantGtids,
     disk: facts.disk,
     corruption: facts.corruption,
     pid: { agent: facts.pid },

@@ -45,13 +45,13 @@ const QUERY_TIMEOUT_MS = 5_000;
 export async function compareTableChunk(
   reader: SqlBatchRunner,
   peers: ChecksumPeers,
-  { shape, chunk }: { readonly shape: TableShape; readonly chunk: TableChunk },
+  { shape: tableShape, chunk }: { readonly shape: TableShape; readonly chunk: TableChunk },
 ): Promise<ChunkComparisonResult> {
-  let last = await compareUnlocked(reader, peers, { shape, chunk });
+  let last = await compareUnlocked(reader, peers, { tableShape, chunk });
   for (let attempt = 1; attempt < MAX_ATTEMPTS && last.kind !== "equal"; attempt += 1) {
     await sleep(PAUSE_MS);
     const isLocked = last.kind === "different" && attempt >= MIN_UNLOCKED_ATTEMPTS;
-    last = await (isLocked ? compareLocked : compareUnlocked)(reader, peers, { shape, chunk });
+    last = await (isLocked ? compareLocked : compareUnlocked)(reader, peers, { tableShape, chunk });
     if (isLocked && last.kind === "different") return last;
   }
   return last.kind === "different"
@@ -60,7 +60,7 @@ export async function compareTableChunk(
 }
 
 interface ChunkTarget {
-  readonly shape: TableShape;
+  readonly tableShape: TableShape;
   readonly chunk: TableChunk;
 }
 
@@ -76,7 +76,7 @@ async function compareUnlocked(
   target: ChunkTarget,
 ): Promise<ChunkComparisonResult> {
   const [sums, executed] = await reader.runBatch(
-    [buildChunkChecksumQuery(target.shape, target.chunk), SELECT_GTID_EXECUTED],
+    [buildChunkChecksumQuery(target.tableShape, target.chunk), SELECT_GTID_EXECUTED],
     CHUNK_READ_TIMEOUT_MS,
   );
   return compareWithPeers(peers, {
@@ -95,7 +95,7 @@ async function compareLocked(
   try {
     const begin = ["SET SESSION innodb_lock_wait_timeout=1", "START TRANSACTION"];
     const answers = await reader.runBatch(
-      [...begin, buildChunkChecksumQuery(target.shape, target.chunk, true)],
+      [...begin, buildChunkChecksumQuery(target.tableShape, target.chunk, true)],
       CHUNK_READ_TIMEOUT_MS,
     );
     const localChecksum = parseChunkChecksum(answers.at(-1)?.[0]);
@@ -125,14 +125,14 @@ const isLockTimeout = (error: unknown): boolean =>
 async function compareWithPeers(
   peers: ChecksumPeers,
   {
-    shape,
+    tableShape,
     chunk,
     localChecksum,
     gtids,
     waitMs,
   }: ChunkTarget & { readonly localChecksum: ChunkChecksum; readonly gtids: string; readonly waitMs: number },
 ): Promise<ChunkComparisonResult> {
-  const { database, table } = shape;
+  const { database, table } = tableShape;
   const request = { database, table, ...chunk, gtids, waitMs };
   const answers = await Promise.all(
     peers.names.map(async (name) => ({
@@ -140,7 +140,7 @@ async function compareWithPeers(
       response: await peers.requestChecksum(name, request).catch(treatAsLate),
     })),
   );
-  return evaluateChunkChecksums(shape, localChecksum, answers);
+  return evaluateChunkChecksums(tableShape, localChecksum, answers);
 }
 
 /** A member that is briefly unavailable is queried again. @throws ChecksumUnsupportedError */

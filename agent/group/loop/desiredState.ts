@@ -25,9 +25,9 @@ export function deriveDesiredGroupCluster(
   };
   // After a recovery or in-place restore, the controller learns the new cluster ID only from its first
   // primary.
-  if (durable.former.includes(clusterId)) {
+  if (durable.formerClusterIds.includes(clusterId)) {
     const alone = { members: [getInstanceName(durable.memberId)], stopped: false, lastObservedGtids: "" };
-    return { ...desired, ...alone, clusterId: durable.clusterId, formerClusterIds: durable.former };
+    return { ...desired, ...alone, clusterId: durable.clusterId, formerClusterIds: durable.formerClusterIds };
   }
   // The members of the old cluster may still form a group, which must never open again.
   return formerClusterIds.includes(durable.clusterId) ? { ...desired, members: [] } : desired;

@@ -300,7 +300,7 @@ export class GroupActionExecutor {
     const { durable, peerReports, observation } = this.store.state;
     const above = Math.max(durable.term, ...peerReports.map(({ term }) => term));
     const epoch = await mysqld.claimLeadership(durable.memberId, above, observation?.leaderRow);
-    await this.store.save({ term: epoch, ledTerm: epoch, vote: undefined });
+    await this.store.save({ term: epoch, lastWonTerm: epoch, vote: undefined });
     this.store.set({ leadership: "won", promotionCause: this.takeElectionCause(above) });
     onElected(epoch);
     await mysqld.open(epoch, writerSettings);

@@ -67,7 +67,7 @@ export class GroupMemberLoop {
     if (!isGroupLeader(this.state) || this.state.observation?.offline !== false) return;
     // In multi-primary mode, mysqld is also open if the row has just named this member and it has not claimed
     // leadership yet.
-    const { memberId, ledTerm: epoch } = this.state.durable;
+    const { memberId, lastWonTerm: epoch } = this.state.durable;
     if (!(await mysqld.resumeLeadership({ epoch, holder: memberId }))) return;
     this.store.set({ leadership: "open" });
     onElected(epoch);
@@ -109,8 +109,8 @@ export class GroupMemberLoop {
 
   becomeSoleMember(clusterId: string): void {
     this.store.set({ peerReports: [], bootstrapRequest: undefined });
-    const { memberId, term, former, clusterId: before } = this.state.durable;
-    const ids = { clusterId, former: [...former, before] };
+    const { memberId, term, formerClusterIds, clusterId: before } = this.state.durable;
+    const ids = { clusterId, formerClusterIds: [...formerClusterIds, before] };
     void this.store
       .saveBootstrapVote(buildBootstrapVote(memberId, term + 1), ids)
       .catch(this.ports.onFatalError);
@@ -243,11 +243,11 @@ export class GroupMemberLoop {
    * An administrator has recovered the cluster without this member, or restored other data. The member gives
    * up its own data once it has left the old group.
    */
-  private async followRecovery({ clusterId, formerClusterIds: former }: DesiredGroupCluster): Promise<void> {
+  private async followRecovery({ clusterId, formerClusterIds }: DesiredGroupCluster): Promise<void> {
     if (buildGroupPeerReport(this.state).standing !== "out") return;
     this.store.set({ peerReports: [], bootstrapRequest: undefined });
     const forgotten = { config: undefined, vote: undefined, cloning: true, abstain: false };
-    await this.store.save({ clusterId, former, ...forgotten });
+    await this.store.save({ clusterId, formerClusterIds, ...forgotten });
   }
 
   private async persistGroup(desired: DesiredGroupCluster): Promise<void> {

@@ -14,7 +14,7 @@ export function summariseGroupMember(
   return {
     id: durable.memberId,
     clusterId: durable.clusterId,
-    formerClusterIds: durable.former,
+    formerClusterIds: durable.formerClusterIds,
     role: getRole(state),
     epoch: durable.term,
     leadership,

@@ -33,8 +33,15 @@ beforeEach(async () => {
   };
   const store = await openAgentStateStore(paths.agentState, "shop-0");
   const config = { term: 4, version: 1, voters: [store.durable.memberId, "shop-1.x"], witnesses: [], k: 1 };
-  await store.save({ ...store.durable, clusterId: FORMER, term: 4, ledTerm: 4, tail: true, config });
-  await store.saveHost({ bootId: "b", relaxed: false, running: true });
+  await store.save({
+    ...store.durable,
+    clusterId: FORMER,
+    term: 4,
+    lastWonTerm: 4,
+    mayHaveTail: true,
+    config,
+  });
+  await store.saveHost({ bootId: "b", isDurabilityRelaxed: false, mayBeRunning: true });
 });
 
 const writeDataDirectory = (folder: string, label: string): void => {
@@ -91,14 +98,19 @@ describe.each(kills)("a swap that is killed $when change $at", ({ at, when }) =>
       const { memberId } = durable;
       expect(durable).toMatchObject({
         clusterId: NEXT,
-        former: [FORMER],
+        formerClusterIds: [FORMER],
         term: 5,
         vote: memberId,
-        tail: false,
+        mayHaveTail: false,
         config: { term: 5, version: 1, voters: [memberId], witnesses: [], k: 0 },
-        left: [{ member: "shop-1.x", address: "" }],
+        removedVoters: [{ member: "shop-1.x", address: "" }],
       });
-      expect(bootRecord).toEqual({ bootId: "b", relaxed: false, running: false, oldAccounts: true });
+      expect(bootRecord).toEqual({
+        bootId: "b",
+        isDurabilityRelaxed: false,
+        mayBeRunning: false,
+        hasRestoredPasswords: true,
+      });
       expect(await finishPendingDataSwap(paths, endMysqld)).toBeUndefined();
     },
   );

@@ -17,7 +17,7 @@ import { runUnloggedOnFencedServer } from "../connections/unlogged";
 
 /** Whether the volume's record says that the data still have the accounts of a backup. */
 export const hasAccountsFromBackup = ({ options: { hostState } }: MysqldServer): boolean =>
-  hostState.isRestored || hostState.bootRecord.oldAccounts === true;
+  hostState.isRestored || hostState.bootRecord.hasRestoredPasswords === true;
 
 /** @param hasServed the cluster has already used these data. @throws the server's error */
 export async function takeOverRestoredAccounts(server: MysqldServer, hasServed: boolean): Promise<void> {
@@ -29,8 +29,8 @@ export async function takeOverRestoredAccounts(server: MysqldServer, hasServed: 
   }
   await (hasServed ? repairSkippedTakeOver(server) : replaceAccounts(server));
   await deletePreservedAccounts(paths);
-  const { oldAccounts, ...record } = hostState.bootRecord;
-  if (oldAccounts) await hostState.saveHost(record);
+  const { hasRestoredPasswords, ...record } = hostState.bootRecord;
+  if (hasRestoredPasswords) await hostState.saveHost(record);
 }
 
 /** Runs on the first member only. The others copy the result with the data. */

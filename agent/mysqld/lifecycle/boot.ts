@@ -97,7 +97,7 @@ async function bootWithConfig(server: MysqldServer, userConfig: string): Promise
   await options.hostState.saveHost({
     ...options.hostState.bootRecord,
     bootId: options.bootId,
-    running: true,
+    mayBeRunning: true,
   });
   await markStartupPending(server);
   await startMysqldAndLogIn(server).catch(async (error: unknown) => {
@@ -113,7 +113,7 @@ async function prepareLogsAfterCrash(server: MysqldServer): Promise<void> {
   if (hostState.durable.recoverable === true) {
     await resetServerUuid(paths.datadir); // The logs may hold the only record of GTIDs that this server used.
     await deleteReplicationLogs(paths.datadir);
-  } else if (hostState.bootRecord.running && hostState.bootRecord.relaxed) {
+  } else if (hostState.bootRecord.mayBeRunning && hostState.bootRecord.isDurabilityRelaxed) {
     // mysqld does not flush the files that it had open when it crashed. If it became primary and then lost
     // power, replicas would catch up from a log with a hole.
     await syncLogs(paths.datadir);

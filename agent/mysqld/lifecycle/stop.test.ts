@@ -17,7 +17,7 @@ beforeEach(async () => {
 });
 
 const CLOSED = { ro: 1, offline: 1 };
-const HOST = { bootId: "boot", relaxed: true, running: true };
+const HOST = { bootId: "boot", isDurabilityRelaxed: true, mayBeRunning: true };
 
 interface Mysqld {
   readonly queryFenceState?: () => Promise<object>;
@@ -43,7 +43,8 @@ async function stop(
     bootRecord,
     mustHaveData: true,
     saveHost(next: typeof HOST) {
-      did.push(`noted: ${["relaxed", "running"].filter((flag) => next[flag as "running"]).join(" ") || "-"}`);
+      const flags = [next.isDurabilityRelaxed && "relaxed", next.mayBeRunning && "running"];
+      did.push(`noted: ${flags.filter(Boolean).join(" ") || "-"}`);
       store.bootRecord = next;
       return Promise.resolve();
     },
@@ -112,7 +113,7 @@ test.each([
 });
 
 test("stops a former primary without flushing, because it is already durable", async () => {
-  const { did, stopped } = await stop({ host: { ...HOST, relaxed: false } });
+  const { did, stopped } = await stop({ host: { ...HOST, isDurabilityRelaxed: false } });
   await stopped;
   expect(did).toEqual(["SIGTERM", "ended", "noted: -"]);
 });

@@ -146,12 +146,12 @@ async function makeDurable(
   const { hostState, paths, log } = server.options;
   const work = async (): Promise<void> => {
     await waitForFollowAction();
-    if (!hostState.bootRecord.relaxed || !hostState.mustHaveData) return; // A former primary's clients wait for its port.
+    if (!hostState.bootRecord.isDurabilityRelaxed || !hostState.mustHaveData) return; // A former primary's clients wait for its port.
     await server.waitForKilledStatements();
     const flushes = ["FLUSH BINARY LOGS", "FLUSH LOCAL ENGINE LOGS"];
     await server.session("stop").batch([...FULL_DURABILITY_SQL, "SET GLOBAL sync_relay_log=1", ...flushes]);
     await syncLogs(paths.datadir);
-    await hostState.saveHost({ ...hostState.bootRecord, relaxed: false });
+    await hostState.saveHost({ ...hostState.bootRecord, isDurabilityRelaxed: false });
   };
   const createTimeoutError = (): Error => new Error("timed out syncing the logs to disk");
   try {
@@ -166,8 +166,9 @@ async function makeDurable(
 /** If mysqld ran in this pod since the last reboot, everything it wrote is in the page cache or on disk. */
 async function syncAfterExit(server: MysqldServer): Promise<void> {
   const { hostState, paths } = server.options;
-  if (!hostState.bootRecord.running || !isPageCacheIntact(hostState.bootRecord, server.currentHost)) return;
+  if (!hostState.bootRecord.mayBeRunning || !isPageCacheIntact(hostState.bootRecord, server.currentHost))
+    return;
   await server.waitUntilExited();
   await syncLogs(paths.datadir);
-  await hostState.saveHost({ ...hostState.bootRecord, running: false });
+  await hostState.saveHost({ ...hostState.bootRecord, mayBeRunning: false });
 }

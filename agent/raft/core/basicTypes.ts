@@ -68,28 +68,28 @@ export interface DurableRaftState {
    */
   readonly clusterId: string;
   /** The cluster's IDs before quorum loss recoveries, oldest first. */
-  readonly former: readonly string[];
+  readonly formerClusterIds: readonly string[];
   readonly term: RaftTerm;
   readonly vote?: MemberId;
   readonly config?: RaftConfiguration;
   /** The last term this member won. */
-  readonly ledTerm: RaftTerm;
+  readonly lastWonTerm: RaftTerm;
   /**
    * The member has not followed a leader since it last won, so its binary log may end in unacknowledged
    * commits. If mysqld dies, it is restarted only after an elected leader makes contact or an election
    * timeout passes.
    */
-  readonly tail: boolean;
+  readonly mayHaveTail: boolean;
   /**
    * mysqld was started with the tail because there was no leader. Crash recovery has committed the tail in
    * the storage engine, so it can no longer be truncated, and finding it there later is not divergence.
    */
-  readonly uncut: boolean;
+  readonly isTailCommitted: boolean;
   /**
    * The member was leader while commits did not wait for acknowledgements, so the storage engine has
    * committed its tail. Defaults to false.
    */
-  readonly lossy?: boolean;
+  readonly wasAsyncLeader?: boolean;
   /** The last term whose leader this member received from. */
   readonly receivedTerm: RaftTerm;
   /**
@@ -111,7 +111,7 @@ export interface DurableRaftState {
    * Errant GTIDs that no crash explains, or "" if there are none. A member with such GTIDs has diverged and
    * is rebuilt only on request or by policy (I9).
    */
-  readonly quarantined: GtidText;
+  readonly errantGtids: GtidText;
   /** Every server UUID this member's mysqld ever had. */
   readonly serverUuids: readonly string[];
   /** Server UUIDs of all members, past and present, from heartbeats. */
@@ -120,11 +120,11 @@ export interface DurableRaftState {
    * Data voters that were removed from the configuration stored here, and that no member has seen stop. Their
    * receivers may still point to this member from a term in which it was leader, and may acknowledge.
    */
-  readonly left: readonly RemovedVoter[];
+  readonly removedVoters: readonly RemovedVoter[];
   /**
    * The longest promise to a leader that may be outstanding (votePromise.ts). Absent if none has been made.
    */
-  readonly patienceMs?: number;
+  readonly votePromiseMs?: number;
 }
 
 /** The timing settings for elections. timing.ts shows how they are derived. */

@@ -48,7 +48,7 @@ export function onIntentReceived(
 ): RaftStepResult {
   const { clusterId, members, initialised, tuning, stopped, rebuildDiverged, restored, zones, lossy } = event;
   // This intent predates a recovery that the controller does not know about yet.
-  if (state.durable.former.includes(clusterId)) return withoutActions({ ...state, tuning });
+  if (state.durable.formerClusterIds.includes(clusterId)) return withoutActions({ ...state, tuning });
   const since = isEqualAsJson(members, state.intent?.members) ? state.intent?.since : input.now;
   const intent = {
     clusterId,
@@ -215,7 +215,7 @@ export function adoptNewerConfig(
   if (!isNewer || role.role === "leader") return withoutActions(state);
   const isCandidate = role.role === "preCandidate" || role.role === "candidate";
   return chainSteps(
-    persistState(state, { config, left: computeRemovedVoters(durable, config) }),
+    persistState(state, { config, removedVoters: computeRemovedVoters(durable, config) }),
     (current) => {
       const next = isCandidate
         ? scheduleImmediateElection({ ...current, role: createFollowerRole() }, input)

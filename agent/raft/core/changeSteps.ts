@@ -38,12 +38,12 @@ export function installConfiguration(
   state: RaftState,
   config: RaftConfiguration,
   input: RaftStepInput,
-  left = state.durable.left,
+  removedVoters = state.durable.removedVoters,
 ): RaftStepResult {
   return chainSteps(
     renewLease(state, input),
     (current) => switchWatchdogLease(current, config),
-    (current) => persistState(current, { config, left }),
+    (current) => persistState(current, { config, removedVoters }),
     (current) => sendHeartbeats(current, input),
   );
 }

@@ -94,7 +94,7 @@ export function startClone(state: RaftState, options: { readonly onlyIfSaved?: t
  * been saved completely or are still present.
  */
 export const resumeClone = (state: RaftState): RaftStepResult =>
-  startClone(state, state.durable.quarantined === "" ? {} : { onlyIfSaved: true });
+  startClone(state, state.durable.errantGtids === "" ? {} : { onlyIfSaved: true });
 
 /**
  * No donor responded. The member still has everything that it acknowledged, and the others may need its vote
@@ -127,13 +127,16 @@ export function onCloneAborted(
     abortedClones,
   };
   const next = withDeadlines(running, { retry: abortedClones.retryAt });
-  return chainSteps(persistState(next, { ...state.beforeClone, uncut: state.durable.tail }), (current) => [
-    current,
-    [
-      ...announceEvent({ type: "VerbFailed", verb: "clone", reason }),
-      ...(isNewCause ? announceEvent({ type: "CloneFailed", reason }) : []),
+  return chainSteps(
+    persistState(next, { ...state.beforeClone, isTailCommitted: state.durable.mayHaveTail }),
+    (current) => [
+      current,
+      [
+        ...announceEvent({ type: "VerbFailed", verb: "clone", reason }),
+        ...(isNewCause ? announceEvent({ type: "CloneFailed", reason }) : []),
+      ],
     ],
-  ]);
+  );
 }
 
 const getRecentAbortedClones = (
@@ -185,7 +188,7 @@ export function onCloneFinished(state: RaftState, complete: boolean): RaftStepRe
         hasJoined: false,
         abortedClones: undefined,
       },
-      { ...NO_UNACKNOWLEDGED_TAIL, abstain, cloning: false, quarantined: "" },
+      { ...NO_UNACKNOWLEDGED_TAIL, abstain, cloning: false, errantGtids: "" },
     ),
     (current) => [current, announceEvent({ type: "Cloned", donor })],
   );

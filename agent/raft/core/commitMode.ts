@@ -41,7 +41,7 @@ export function reconcileCommitMode(state: RaftState, input: RaftStepInput): Raf
   if (isWantedLossy === (config.lossy === true)) return undefined;
   if (isWantedLossy) {
     // The flag must be on disk before the first commit that only this member has.
-    return chainSteps(persistState(state, { lossy: true }), (current) =>
+    return chainSteps(persistState(state, { wasAsyncLeader: true }), (current) =>
       installConfiguration(current, { ...config, version: config.version + 1, lossy: true, k: 0 }, input),
     );
   }
@@ -113,7 +113,7 @@ const installSemiSyncConfig = (
   config: RaftConfiguration,
   input: RaftStepInput,
 ): RaftStepResult =>
-  chainSteps(persistState(state, { lossy: undefined }), (current) =>
+  chainSteps(persistState(state, { wasAsyncLeader: undefined }), (current) =>
     installConfiguration(
       current,
       { ...config, version: config.version + 1, lossy: undefined, k: computeLosslessAcks(config) },

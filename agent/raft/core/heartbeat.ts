@@ -66,7 +66,7 @@ function getDurableChanges({ durable }: RaftState, heartbeat: HeartbeatMessage):
   const newer = isNewerConfig(config, durable.config);
   return {
     clusterId,
-    ...(newer ? { config, left: computeRemovedVoters(durable, config, addresses) } : {}),
+    ...(newer ? { config, removedVoters: computeRemovedVoters(durable, config, addresses) } : {}),
     knownUuids: sortedUnion(durable.knownUuids, knownUuids),
   };
 }

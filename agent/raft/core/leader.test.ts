@@ -50,7 +50,7 @@ describe("winning an election", () => {
       granted: true,
     } as const;
     expect(summariseStep(deliverMessage(late, vote))).not.toContain("publish");
-    expect(after.durable).toMatchObject({ ledTerm: 7, tail: true, config: { term: 7 } });
+    expect(after.durable).toMatchObject({ lastWonTerm: 7, mayHaveTail: true, config: { term: 7 } });
     expect(listSentMessages(actions)[0]).toMatchObject({ receivable: false, open: false });
     expect(getNextTimerDeadline(after)).toBe(SAMPLE_NOW_MS + SAMPLE_RAFT_TUNING.heartbeatMs);
   });

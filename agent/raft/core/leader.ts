@@ -85,9 +85,9 @@ export function becomeLeader(
     // member.
     (current) =>
       persistState(current, {
-        ledTerm: term,
-        tail: true,
-        lossy: isAsyncCluster(current) || undefined,
+        lastWonTerm: term,
+        mayHaveTail: true,
+        wasAsyncLeader: isAsyncCluster(current) || undefined,
         config: stamped,
       }),
     (current) => [

@@ -78,7 +78,7 @@ describe("a follower whose leader falls silent", () => {
     let state = receiveHeartbeat();
     for (const ms of [1_500, 3_000, 4_500])
       [state] = step(state, receive(sampleHeartbeat({ canSuspend: true })), at(ms));
-    expect(state.durable.patienceMs).toBe(600);
+    expect(state.durable.votePromiseMs).toBe(600);
   });
 });
 

@@ -24,7 +24,7 @@ import type {
  * (protocol.md, Terminology).
  */
 export function buildLogSummary(durable: DurableRaftState, received: GtidText): RaftLogSummary {
-  const own = subtractGtidText(received, durable.quarantined);
+  const own = subtractGtidText(received, durable.errantGtids);
   return { lastTerm: findLastBarrierTerm(own, durable.clusterId), received: own };
 }
 
@@ -33,7 +33,7 @@ export function buildVoteRequestFields(
   { term, transferTerm, cause }: Pick<CandidateRole, "term" | "transferTerm" | "cause">,
   standing: RaftLogSummary,
 ) {
-  const { config, ledTerm } = durable;
+  const { config, lastWonTerm } = durable;
   return {
     term,
     transfer: transferTerm,
@@ -41,7 +41,7 @@ export function buildVoteRequestFields(
     standing,
     configTerm: config?.term ?? 0,
     configVersion: config?.version ?? 0,
-    won: ledTerm,
+    won: lastWonTerm,
   };
 }
 
@@ -117,7 +117,7 @@ export function isNewerConfig(
  * not the leader, which means that someone wrote to a replica.
  */
 export function isExplainedByCrash(durable: DurableRaftState, errant: GtidText): boolean {
-  const ids = [durable.clusterId, ...durable.former].flatMap((id) => [id, getMarkerSourceUuid(id)]);
+  const ids = [durable.clusterId, ...durable.formerClusterIds].flatMap((id) => [id, getMarkerSourceUuid(id)]);
   const others = filterGtidSet(
     parseGtidSet(errant),
     (uuid) => !ids.includes(uuid) && !isPossibleTailSource(durable, uuid),
@@ -127,7 +127,7 @@ export function isExplainedByCrash(durable: DurableRaftState, errant: GtidText):
 
 function isPossibleTailSource(durable: DurableRaftState, uuid: string): boolean {
   const own = durable.serverUuids.includes(uuid);
-  return own ? durable.tail : durable.knownUuids.includes(uuid);
+  return own ? durable.mayHaveTail : durable.knownUuids.includes(uuid);
 }
 
 /** Counts the transactions in `all` that are not in `held`. */

@@ -20,7 +20,7 @@ const getFailoverWaitMs = (state: RaftState): number =>
 export function getFailoverWaitDeadline(state: RaftState): number {
   const { durable, role, startedAt } = state;
   const waitMs = getFailoverWaitMs(state);
-  if (waitMs === 0 || durable.tail || durable.term === 0) return -Infinity;
+  if (waitMs === 0 || durable.mayHaveTail || durable.term === 0) return -Infinity;
   return Math.max(startedAt, role.role === "follower" ? role.lastReplyAt : -Infinity) + waitMs;
 }
 

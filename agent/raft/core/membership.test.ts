@@ -70,7 +70,7 @@ const withObserver = (
       ),
     },
     {
-      durable: { config: { ...THREE_VOTER_CONFIG, k: change.k ?? 1 }, left: change.left ?? [] },
+      durable: { config: { ...THREE_VOTER_CONFIG, k: change.k ?? 1 }, removedVoters: change.left ?? [] },
       state: {
         intent: intent(...voters("x-0", "x-1", "x-2", "x-3")),
         nonVoters: [{ id: d, dataless: false }],
@@ -221,7 +221,7 @@ describe("adding a voter", () => {
 
 test("a former leader stores the addresses of removed voters, so that excluding them later needs no DNS", () => {
   const led = sampleRaftState({
-    durable: { config: { ...THREE_VOTER_CONFIG, voters: [MEMBER_A, MEMBER_B, MEMBER_C, d] }, ledTerm: 6 },
+    durable: { config: { ...THREE_VOTER_CONFIG, voters: [MEMBER_A, MEMBER_B, MEMBER_C, d] }, lastWonTerm: 6 },
     state: { role: sampleFollowerRole(MEMBER_B) },
   });
   const news = {
@@ -229,7 +229,7 @@ test("a former leader stores the addresses of removed voters, so that excluding 
     addresses: { [d]: "10.0.0.4" },
   };
   const [left] = receiveHeartbeat(led, news);
-  expect(left.durable.left).toEqual([{ member: d, address: "10.0.0.4" }]);
+  expect(left.durable.removedVoters).toEqual([{ member: d, address: "10.0.0.4" }]);
 });
 
 describe("removing a voter", () => {
@@ -253,7 +253,7 @@ describe("removing a voter", () => {
     const [removed, first] = applyEvents(state, sampleHeartbeatReply(MEMBER_B));
     expect(removed.durable).toMatchObject({
       config: { version: 2, voters: [MEMBER_A, MEMBER_B, MEMBER_C], k: 2 },
-      left: [{ member: d, address: "10.0.0.4" }],
+      removedVoters: [{ member: d, address: "10.0.0.4" }],
     });
     expect(listPersistedStates(first).at(-1)?.config?.voters).toEqual([MEMBER_A, MEMBER_B, MEMBER_C]);
     expect(removed.nonVoters).toEqual([{ id: d, dataless: false }]);
@@ -261,7 +261,7 @@ describe("removing a voter", () => {
     expect(asLeader(waits).change?.stage).toBe("silencing");
     expect(getMysqldActions(second)).toEqual([]);
     const [marking, third] = applyEvents(waits, on(d, { acknowledging: false }), on(MEMBER_B), on(MEMBER_C));
-    expect(marking.durable.left).toEqual([]);
+    expect(marking.durable.removedVoters).toEqual([]);
     expect(getMysqldActions(third)).toEqual([{ name: "mark", forMember: MEMBER_A, marker: M1 }]);
     const [lowering] = applyEvents(marking, on(MEMBER_B, { received: `${RAFT_CLUSTER_ID}:1-7,${M1}` }));
     expect(lowering.durable.config).toMatchObject({ version: 3, k: 1 });

@@ -287,7 +287,7 @@ function addVoter(
 }
 
 function removeVoter(state: RaftState, id: MemberId, input: RaftStepInput): RaftStepResult {
-  const { config, left } = state.durable;
+  const { config, removedVoters: left } = state.durable;
   if (config === undefined || state.role.role !== "leader") return withoutActions(state);
   const rest = {
     ...config,

@@ -17,7 +17,7 @@ import type { DurableRaftState, HeartbeatMessage, RaftEvent, RaftState, RaftStep
 
 /** A power loss never makes data recoverable that had already been given up. */
 export function getFlagsAfterPowerLoss(durable: DurableRaftState): Partial<DurableRaftState> {
-  const wasUsable = !durable.cloning && durable.quarantined === "";
+  const wasUsable = !durable.cloning && durable.errantGtids === "";
   return { abstain: true, cloning: true, ...(wasUsable && { recoverable: true }) };
 }
 

@@ -19,7 +19,7 @@ test.each(["preCandidate", "candidate"] as const)(
     } as const;
     const state: RaftState = sampleRaftState({ state: { role: standing } });
     const [after, actions] = applyEvent(state, { type: "diverged", term: 7, errant: UNKNOWN_GTID });
-    expect(after).toMatchObject({ role: { role: "follower" }, durable: { quarantined: UNKNOWN_GTID } });
+    expect(after).toMatchObject({ role: { role: "follower" }, durable: { errantGtids: UNKNOWN_GTID } });
     expect(actions).toContainEqual({ do: "announce", event: { type: "Diverged", gtids: UNKNOWN_GTID } });
   },
 );

@@ -43,7 +43,7 @@ describe("quorum loss recovery", () => {
     const [after, actions] = applyEvent(sampleRaftState(), recover);
     expect(after.durable).toMatchObject({
       clusterId: NEW,
-      former: [RAFT_CLUSTER_ID],
+      formerClusterIds: [RAFT_CLUSTER_ID],
       term: 8,
       vote: MEMBER_A,
       config: { term: 8, version: 1, voters: [MEMBER_A], witnesses: [], k: 0 },
@@ -67,10 +67,10 @@ describe("quorum loss recovery", () => {
   });
 
   test("a survivor that was once leader records the lost voters, whose receivers may still acknowledge", () => {
-    const [once] = applyEvent(sampleRaftState({ durable: { ledTerm: 5 } }), recover);
-    expect(once.durable.left.map((one) => one.member)).toEqual([MEMBER_B, MEMBER_C]);
+    const [once] = applyEvent(sampleRaftState({ durable: { lastWonTerm: 5 } }), recover);
+    expect(once.durable.removedVoters.map((one) => one.member)).toEqual([MEMBER_B, MEMBER_C]);
     const [never] = applyEvent(sampleRaftState(), recover);
-    expect(never.durable.left).toEqual([]);
+    expect(never.durable.removedVoters).toEqual([]);
   });
 
   const refused: { name: string; state: RaftState; expectedMessage: RegExp }[] = [
@@ -87,7 +87,7 @@ describe("quorum loss recovery", () => {
     },
     {
       name: "the member has diverged",
-      state: sampleRaftState({ durable: { quarantined: `${SERVER_UUID_A}:5` } }),
+      state: sampleRaftState({ durable: { errantGtids: `${SERVER_UUID_A}:5` } }),
       expectedMessage: /diverged/,
     },
     {
@@ -112,7 +112,7 @@ describe("quorum loss recovery", () => {
   });
 
   test("never reuses a former cluster ID, and ignores an intent from before the recovery", () => {
-    expect(applyEvent(sampleRaftState({ durable: { former: [NEW] } }), recover)[1]).toEqual([]);
+    expect(applyEvent(sampleRaftState({ durable: { formerClusterIds: [NEW] } }), recover)[1]).toEqual([]);
     const [alone] = applyEvent(sampleRaftState(), recover);
     expect(applyEvent(alone, intent(RAFT_CLUSTER_ID, []))[0].durable).toEqual(alone.durable);
   });
@@ -126,7 +126,7 @@ describe("a lost member that returns after quorum loss recovery", () => {
     );
     expect(after.durable).toMatchObject({
       clusterId: NEW,
-      former: [RAFT_CLUSTER_ID],
+      formerClusterIds: [RAFT_CLUSTER_ID],
       term: 40,
       cloning: true,
       abstain: true,
@@ -139,10 +139,10 @@ describe("a lost member that returns after quorum loss recovery", () => {
   test("is fenced first if it was the old leader, and records its former followers", () => {
     const led = sampleLeaderState();
     const [after, actions] = applyEvent(
-      { ...led, durable: { ...led.durable, ledTerm: 7 } },
+      { ...led, durable: { ...led.durable, lastWonTerm: 7 } },
       intent(NEW, [RAFT_CLUSTER_ID]),
     );
-    expect(after.durable.left.map((one) => one.member)).toEqual([MEMBER_B, MEMBER_C]);
+    expect(after.durable.removedVoters.map((one) => one.member)).toEqual([MEMBER_B, MEMBER_C]);
     expect(after.role.role).toBe("follower");
     expect(summariseRaftActions(actions).slice(0, 2)).toEqual(["closeGate", "verb fence"]);
     expect(listPersistedStates(actions).at(-1)?.clusterId).toBe(NEW);

@@ -44,7 +44,7 @@ export function findQuorumRecoveryBlocker(
   if (durable.recoverable === true)
     return { reason: `${name} lost power, and its data cannot be verified without a primary` };
   if (durable.cloning) return { reason: `${name} has no usable data because its clone is incomplete` };
-  if (durable.quarantined !== "")
+  if (durable.errantGtids !== "")
     return { reason: `${name} has diverged; choose another instance, or rebuild this one` };
   if (mysqld === "starting" || mysqld === "rewinding")
     return { code: "MysqldStarting", reason: `mysqld on ${name} does not run (${mysqld})` };
@@ -61,14 +61,17 @@ export function findQuorumRecoveryBlocker(
 export function buildSoleMemberState(
   durable: DurableRaftState,
   clusterId: string,
-): Pick<DurableRaftState, "clusterId" | "former" | "term" | "vote" | "config" | "abstain" | "left"> {
+): Pick<
+  DurableRaftState,
+  "clusterId" | "formerClusterIds" | "term" | "vote" | "config" | "abstain" | "removedVoters"
+> {
   const term = durable.term + 1;
   const { memberId } = durable;
   const config: RaftConfiguration = { term, version: 1, voters: [memberId], witnesses: [], k: 0 };
-  const former = [...durable.former, durable.clusterId];
+  const formerClusterIds = [...durable.formerClusterIds, durable.clusterId];
   // The other members' receivers may still be connected to this member, and know nothing of the new cluster.
-  const left = computeRemovedVoters(durable, config);
-  return { clusterId, former, term, vote: memberId, config, abstain: false, left };
+  const removedVoters = computeRemovedVoters(durable, config);
+  return { clusterId, formerClusterIds, term, vote: memberId, config, abstain: false, removedVoters };
 }
 
 /** Step two of the recovery, which gives up the transactions that only the lost members have. */
@@ -78,7 +81,7 @@ export function onQuorumRecoveryConfirmed(
   input: RaftStepInput,
 ): RaftStepResult {
   const { durable } = state;
-  const known = clusterId === durable.clusterId || durable.former.includes(clusterId);
+  const known = clusterId === durable.clusterId || durable.formerClusterIds.includes(clusterId);
   if (known || findQuorumRecoveryBlocker(state, input.now) !== undefined) return withoutActions(state);
   const next = buildSoleMemberState(durable, clusterId);
   return chainSteps(
@@ -137,9 +140,9 @@ export function joinReplacementCluster(
     (current) =>
       persistState(current, {
         clusterId,
-        former: [...durable.former, durable.clusterId],
+        formerClusterIds: [...durable.formerClusterIds, durable.clusterId],
         config: undefined,
-        left: computeRemovedVoters(durable, undefined),
+        removedVoters: computeRemovedVoters(durable, undefined),
         ...lost,
       }),
     (current) => withoutActions(withoutPeers(current)),

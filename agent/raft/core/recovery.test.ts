@@ -30,7 +30,7 @@ const started = (more: Partial<Extract<RaftEvent, { type: "started" }>> = {}): R
   ...more,
 });
 const exLeader = (more: Partial<RaftState["durable"]> = {}) =>
-  sampleRaftState({ durable: { ledTerm: 6, tail: true, ...more }, state: { mysqld: "down" } });
+  sampleRaftState({ durable: { lastWonTerm: 6, mayHaveTail: true, ...more }, state: { mysqld: "down" } });
 
 describe("when an agent starts", () => {
   test("a member without a tail starts mysqld immediately", () => {
@@ -87,7 +87,7 @@ describe("recovery after a power loss", () => {
   });
 
   test("does not apply to a diverged member", () => {
-    const diverged = restart({ quarantined: "aaaaaaaa-0000-0000-0000-000000000000:1" });
+    const diverged = restart({ errantGtids: "aaaaaaaa-0000-0000-0000-000000000000:1" });
     expect(receiveHeartbeat(diverged)[0].mysqld).toBe("cloning");
   });
 
@@ -150,7 +150,7 @@ describe("a previous primary", () => {
     });
     expect(summariseRaftActions(actions)).toEqual(["persist", "tell Rewound", "persist", "verb follow"]);
     expect(after.durable).toMatchObject({
-      tail: false,
+      mayHaveTail: false,
       receivedTerm: 7,
       serverUuids: [SERVER_UUID_A, SERVER_UUID_B],
     });
@@ -194,7 +194,7 @@ describe("a previous primary", () => {
     // The clone had to start mysqld with the tail.
     expect(after).toMatchObject({
       mysqld: "running",
-      durable: { abstain: false, cloning: false, tail: true, uncut: true },
+      durable: { abstain: false, cloning: false, mayHaveTail: true, isTailCommitted: true },
     });
     const later = { ...RAFT_STEP_INPUT, now: after.deadlines.retry ?? NaN };
     const heard: RaftEvent = { type: "message", message: sampleHeartbeat() };
@@ -274,7 +274,7 @@ describe("a previous primary", () => {
       errant: `${SERVER_UUID_A}:5`,
     });
     expect(summariseRaftActions(actions)).toEqual(["persist", "tell Diverged"]);
-    expect(after.durable.quarantined).toBe(`${SERVER_UUID_A}:5`);
+    expect(after.durable.errantGtids).toBe(`${SERVER_UUID_A}:5`);
     expect(summariseStep(receiveHeartbeat(after))).not.toContain("verb follow");
   });
 });
@@ -283,16 +283,16 @@ describe("a previous primary that started with its tail and crashed again before
   const rewound: RaftEvent = { type: "rewound", term: 7, result: "committed", errant: `${SERVER_UUID_A}:5` };
 
   test("is cloned instead of quarantined for its committed tail", () => {
-    const [rewinding] = receiveHeartbeat(exLeader({ uncut: true }));
+    const [rewinding] = receiveHeartbeat(exLeader({ isTailCommitted: true }));
     const [after, actions] = applyEvent(rewinding, rewound);
     expect(summariseRaftActions(actions)).toEqual(["persist", "verb clone"]);
-    expect(after.durable.quarantined).toBe("");
+    expect(after.durable.errantGtids).toBe("");
   });
 
   test("is cloned instead of quarantined for transactions that it applied from another leader", () => {
     const [rewinding] = receiveHeartbeat(exLeader({ knownUuids: [SERVER_UUID_A, SERVER_UUID_B] }));
     const [after] = applyEvent(rewinding, { ...rewound, errant: `${SERVER_UUID_B}:9` });
-    expect(after.durable).toMatchObject({ quarantined: "", cloning: true });
+    expect(after.durable).toMatchObject({ errantGtids: "", cloning: true });
   });
 });
 
@@ -368,7 +368,7 @@ describe("a follower", () => {
     const policy = { clusterId: RAFT_CLUSTER_ID, members: [], initialised: true, rebuildDiverged: true };
     const diverged = (state: Partial<RaftState> = {}): RaftState =>
       sampleRaftState({
-        durable: { quarantined: `${SERVER_UUID_A}:9` },
+        durable: { errantGtids: `${SERVER_UUID_A}:9` },
         state: { intent: policy, ...state },
       });
     const calm = { open: true, needed: false, donor: MEMBER_C };
@@ -384,7 +384,7 @@ describe("a follower", () => {
         mysqldAction: { name: "clone", donor: MEMBER_C, onlyIfSaved: true },
       });
       expect(
-        applyEvent(after, { type: "cloned", term: 7, hasAllReceived: true })[0].durable.quarantined,
+        applyEvent(after, { type: "cloned", term: 7, hasAllReceived: true })[0].durable.errantGtids,
       ).toBe("");
     });
 

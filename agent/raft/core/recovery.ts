@@ -86,10 +86,10 @@ function reconcileStoppedMysqld(state: RaftState, input: RaftStepInput): RaftSte
     state.role.role === "follower" ? state.role : createFollowerRole();
   if (state.durable.cloning)
     return lastHeartbeat === undefined ? awaitDonor(state) : recoverOrClone(state, lastHeartbeat);
-  if (!state.durable.tail)
+  if (!state.durable.mayHaveTail)
     return startExclusiveMysqldAction(state, "starting", startMysqldAction(state, { name: "startMysqld" }));
   // The storage engine has already committed the tail, so there is nothing to truncate.
-  if (state.durable.lossy === true) return startMysqldWithTail(state);
+  if (state.durable.wasAsyncLeader === true) return startMysqldWithTail(state);
   // Only an elected leader proves which transactions must be removed. A higher term or a candidate does not.
   if (lastHeartbeat !== undefined)
     return lastHeartbeat.open || input.now - firstHeartbeatAt >= PROMOTION_GRACE_MS
@@ -119,9 +119,9 @@ const awaitDonor = (state: RaftState): RaftStepResult =>
 function reconcileRunningMysqld(state: RaftState, role: FollowerRole, input: RaftStepInput): RaftStepResult {
   const { lastHeartbeat } = role;
   if (lastHeartbeat === undefined) return withoutActions(state);
-  const { quarantined, cloning } = state.durable;
+  const { errantGtids, cloning } = state.durable;
   if (cloning) return recoverOrClone(state, lastHeartbeat);
-  if (quarantined !== "")
+  if (errantGtids !== "")
     return shouldRebuildAutomatically(state, lastHeartbeat, input)
       ? startClone({ ...state, rebuiltAt: input.now }, { onlyIfSaved: true })
       : withoutActions(state);
@@ -176,7 +176,7 @@ const buildFollowAction = (
   ...getElectedLeaderInfo(heard),
   acknowledge,
   ...(replaysAllHistory === true ? { replaysAllHistory: true } : {}),
-  ...(durable.tail && listDataVoters(heard.config).length - 2 >= heard.config.k
+  ...(durable.mayHaveTail && listDataVoters(heard.config).length - 2 >= heard.config.k
     ? { waitsForRerouting: true }
     : {}),
   ...(repointTarget === undefined ? {} : { repointTarget }),
@@ -231,7 +231,7 @@ export function onMysqldDown(state: RaftState, input: RaftStepInput): RaftStepRe
   };
   const armed: RaftState = withDeadlines(
     next,
-    next.durable.tail ? { leaderWait: computeLeaderWaitDeadline(next, input) } : {},
+    next.durable.mayHaveTail ? { leaderWait: computeLeaderWaitDeadline(next, input) } : {},
   );
   return [armed, state.writable ? [{ do: "watchdog", armed: false }] : []];
 }
@@ -333,8 +333,8 @@ export function detectLocalWrites(state: RaftState): RaftState {
  * either, even if it is already a candidate.
  */
 function quarantine(state: RaftState, errant: string, input: RaftStepInput): RaftStepResult {
-  const all = unionGtidText(state.durable.quarantined, errant);
-  return chainSteps(persistState(withdrawCandidacy(state, input), { quarantined: all }), (current) => [
+  const all = unionGtidText(state.durable.errantGtids, errant);
+  return chainSteps(persistState(withdrawCandidacy(state, input), { errantGtids: all }), (current) => [
     current,
     announceEvent({ type: "Diverged", gtids: errant }),
   ]);
@@ -352,7 +352,10 @@ export function onRewindFinished(
   // earlier start with the tail (mysql.md, Rewinding). Those it applied from others are judged as on any
   // follower.
   if (result === "committed") {
-    const known = isExplainedByCrash({ ...running.durable, tail: running.durable.uncut }, errant);
+    const known = isExplainedByCrash(
+      { ...running.durable, mayHaveTail: running.durable.isTailCommitted },
+      errant,
+    );
     return known ? startClone(running) : quarantine(running, errant, input);
   }
   return chainSteps(persistState(running, NO_UNACKNOWLEDGED_TAIL), (current) => [

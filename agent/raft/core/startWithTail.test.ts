@@ -14,7 +14,8 @@ import { applyEvent, deliverMessage, summariseStep } from "../../../test/samples
 import { step, type RaftEvent, type PreVoteReply, type RaftStepResult } from "./index";
 
 const started: RaftEvent = { type: "started", mysqld: "down", writable: false, unsafeData: false };
-const exLeader = () => sampleRaftState({ durable: { ledTerm: 6, tail: true }, state: { mysqld: "down" } });
+const exLeader = () =>
+  sampleRaftState({ durable: { lastWonTerm: 6, mayHaveTail: true }, state: { mysqld: "down" } });
 
 describe("a previous leader whose mysqld is down", () => {
   test("first waits one election timeout for an elected leader", () => {
@@ -77,7 +78,7 @@ describe("a previous leader whose mysqld is down", () => {
     const [after, actions] = step(replied, { type: "timer" }, next);
     // Crash recovery commits the tail, so that is persisted first.
     expect(summariseRaftActions(actions)).toEqual(["persist", "verb startMysqld"]);
-    expect(after.durable).toMatchObject({ tail: true, uncut: true });
+    expect(after.durable).toMatchObject({ mayHaveTail: true, isTailCommitted: true });
   });
 
   test("does not count a reply from a member that may have a leader", () => {
@@ -94,7 +95,7 @@ describe("a previous leader whose mysqld is down", () => {
       version: THREE_VOTER_CONFIG.version + 1,
       voters: [MEMBER_B, "x-2.c"],
     };
-    const away = sampleRaftState({ durable: { tail: true, config: left }, state: { mysqld: "down" } });
+    const away = sampleRaftState({ durable: { mayHaveTail: true, config: left }, state: { mysqld: "down" } });
     const waiting = { ...away, deadlines: { leaderWait: SAMPLE_NOW_MS } };
     expect(applyEvent(waiting, { type: "timer" })[1]).toEqual([]);
     expect(applyEvent(waiting, { type: "timer" })[0].deadlines.leaderWait).toBe(

@@ -32,7 +32,11 @@ import type {
 } from "./types";
 
 /** The flags of a member whose transactions are all known to another leader. */
-export const NO_UNACKNOWLEDGED_TAIL = { tail: false, uncut: false, lossy: undefined } as const;
+export const NO_UNACKNOWLEDGED_TAIL = {
+  mayHaveTail: false,
+  isTailCommitted: false,
+  wasAsyncLeader: undefined,
+} as const;
 
 /** The time that members which restart together may need before one of them can be elected. */
 const RESTART_GRACE_MS = 5_000;
@@ -127,7 +131,7 @@ function continueElectionWait(state: RaftState): ElectionWait | undefined {
 export function isMysqldStartDeferred({ mysqld, durable, role, shuttingDown }: RaftState): boolean {
   const hasNoLeader =
     role.role !== "leader" && (role.role !== "follower" || role.lastHeartbeat === undefined);
-  return hasNoLeader && mysqld === "down" && durable.tail && !durable.cloning && !shuttingDown;
+  return hasNoLeader && mysqld === "down" && durable.mayHaveTail && !durable.cloning && !shuttingDown;
 }
 
 /**
@@ -135,8 +139,10 @@ export function isMysqldStartDeferred({ mysqld, durable, role, shuttingDown }: R
  * would otherwise be mistaken for divergence later.
  */
 export const startMysqldWithTail = (state: RaftState): RaftStepResult =>
-  chainSteps(persistState(withDeadlines(state, { leaderWait: undefined }), { uncut: true }), (current) =>
-    startExclusiveMysqldAction(current, "starting", startMysqldAction(current, { name: "startMysqld" })),
+  chainSteps(
+    persistState(withDeadlines(state, { leaderWait: undefined }), { isTailCommitted: true }),
+    (current) =>
+      startExclusiveMysqldAction(current, "starting", startMysqldAction(current, { name: "startMysqld" })),
   );
 
 /**

@@ -23,18 +23,18 @@ export function createDurableRaftState(memberId: MemberId): DurableRaftState {
   return {
     memberId,
     clusterId: "",
-    former: [],
+    formerClusterIds: [],
     term: 0,
-    ledTerm: 0,
-    tail: false,
-    uncut: false,
+    lastWonTerm: 0,
+    mayHaveTail: false,
+    isTailCommitted: false,
     receivedTerm: 0,
     abstain: false,
     cloning: false,
-    quarantined: "",
+    errantGtids: "",
     serverUuids: [],
     knownUuids: [],
-    left: [],
+    removedVoters: [],
   };
 }
 

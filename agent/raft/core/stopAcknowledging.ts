@@ -27,7 +27,7 @@ const MAX_REMOVED_VOTERS = 16;
 /** Lists the removed voters that have neither reported that they stopped acknowledging nor been excluded. */
 export function listUnconfirmedRemovals({ role, durable }: RaftState): readonly RemovedVoter[] {
   const excluded = role.role === "leader" ? role.excluded : [];
-  return durable.left.filter(({ member }) => !excluded.includes(member));
+  return durable.removedVoters.filter(({ member }) => !excluded.includes(member));
 }
 
 /**
@@ -45,8 +45,8 @@ export function computeRemovedVoters(
     voters.includes(id) && !witnesses.includes(id);
   const before = durable.config?.voters.filter((id) => durable.config && dataVoter(id, durable.config)) ?? [];
   // A receiver can point only to a member that has been leader.
-  const removed = durable.ledTerm > 0 ? before.filter((id) => id !== durable.memberId && !stays(id)) : [];
-  const known = durable.left.filter(({ member }) => !stays(member) && !removed.includes(member));
+  const removed = durable.lastWonTerm > 0 ? before.filter((id) => id !== durable.memberId && !stays(id)) : [];
+  const known = durable.removedVoters.filter(({ member }) => !stays(member) && !removed.includes(member));
   return [...known, ...removed.map((member) => ({ member, address: addresses[member] ?? "" }))].slice(
     -MAX_REMOVED_VOTERS,
   );
@@ -54,8 +54,8 @@ export function computeRemovedVoters(
 
 /** Takes the next step for each removed voter. */
 export function stopRemovedVoterAcks(state: RaftState, input: RaftStepInput): RaftStepResult {
-  const { left } = state.durable;
-  const steps = left.map((one) => (current: RaftState) => stopVoterAcks(current, one, input));
+  const { removedVoters } = state.durable;
+  const steps = removedVoters.map((one) => (current: RaftState) => stopVoterAcks(current, one, input));
   return chainSteps(withoutActions(state), ...steps, (current) => removeObsoleteLocks(current, input));
 }
 
@@ -129,7 +129,7 @@ function isExpectedToStop(
 }
 
 function forgetRemovedVoter(state: RaftState, role: LeaderRole, left: RemovedVoter): RaftStepResult {
-  const others = state.durable.left.filter(({ member }) => member !== left.member);
+  const others = state.durable.removedVoters.filter(({ member }) => member !== left.member);
   const keep = (member: MemberId): boolean => member !== left.member;
   const locked = role.everExcluded.includes(left.member) ? [{ ...left, running: false }] : [];
   const next: LeaderRole = {
@@ -138,5 +138,5 @@ function forgetRemovedVoter(state: RaftState, role: LeaderRole, left: RemovedVot
     excluded: role.excluded.filter(keep),
     pendingReadmissions: [...role.pendingReadmissions, ...locked],
   };
-  return persistState({ ...state, role: next }, { left: others });
+  return persistState({ ...state, role: next }, { removedVoters: others });
 }

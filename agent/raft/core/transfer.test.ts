@@ -441,7 +441,9 @@ test.each([
 ])(
   "with $voters.length voters, a previous primary delays following only if others can acknowledge",
   ({ voters, waitsForRerouting }) => {
-    const former = sampleRaftState({ durable: { tail: true, config: { ...THREE_VOTER_CONFIG, voters } } });
+    const former = sampleRaftState({
+      durable: { mayHaveTail: true, config: { ...THREE_VOTER_CONFIG, voters } },
+    });
     const [, actions] = receiveHeartbeat(former, { config: { ...THREE_VOTER_CONFIG, voters } });
     const [follow] = actions.flatMap((action) =>
       action.do === "mysqld" && action.mysqldAction.name === "follow" ? [action.mysqldAction] : [],

@@ -195,7 +195,7 @@ export interface LeaderRole {
   readonly pendingMarkers: number;
   readonly change?: ConfigurationChange;
   /**
-   * The members of `durable.left` for which an `exclude` action is running (`excluding`), was ever started in
+   * The members of `removedVoters` for which an `exclude` action is running (`excluding`), was ever started in
    * this term (`everExcluded`), or has succeeded (`excluded`).
    */
   readonly excluding: readonly MemberId[];

@@ -160,8 +160,8 @@ function prepareToVote(
     : withoutActions(onVoteRequestWhileDown(state, request, input));
 }
 
-const mayHaveVotedConditionally = ({ durable: { ledTerm, term } }: RaftState): boolean =>
-  ledTerm > 0 && ledTerm === term - 1;
+const mayHaveVotedConditionally = ({ durable: { lastWonTerm, term } }: RaftState): boolean =>
+  lastWonTerm > 0 && lastWonTerm === term - 1;
 
 /**
  * Called when fencing is confirmed or mysqld has started. The receiver may still be running if only the agent
@@ -206,11 +206,11 @@ export function decidePendingVote(state: RaftState, input: RaftStepInput): RaftS
  */
 function isCandidateAcceptable(state: RaftState, request: PreVoteRequest | VoteRequest): boolean {
   const candidateConfig = { term: request.configTerm, version: request.configVersion };
-  const { config, abstain, receivedTerm, ledTerm } = state.durable;
+  const { config, abstain, receivedTerm, lastWonTerm } = state.durable;
   if (config !== undefined && isNewerConfig(config, candidateConfig)) return false;
   if (isWitness(state)) return true;
   if (abstain) {
-    const last = Math.max(receivedTerm, ledTerm);
+    const last = Math.max(receivedTerm, lastWonTerm);
     return request.won >= last || request.standing.lastTerm > last;
   }
   return dominatesLog(request.standing, buildLogSummary(state.durable, state.received));
@@ -228,9 +228,9 @@ function isBetterCandidate(state: RaftState, request: PreVoteRequest | VoteReque
  * (protocol.md, Election).
  */
 export function canBeCandidate(state: RaftState): boolean {
-  const { abstain, quarantined, cloning } = state.durable;
+  const { abstain, errantGtids, cloning } = state.durable;
   const able = state.mysqld === "running" && !state.writable && !state.fencing && !state.shuttingDown;
-  return able && isVoter(state) && !isWitness(state) && !abstain && !cloning && quarantined === "";
+  return able && isVoter(state) && !isWitness(state) && !abstain && !cloning && errantGtids === "";
 }
 
 /** Any member passes on a newer configuration (Schultz et al., OPODIS 2021). */

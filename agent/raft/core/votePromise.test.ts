@@ -113,20 +113,20 @@ describe("a follower's promise", () => {
 
   test("is extended only in the reply after the longer value has been persisted", () => {
     const state = sampleRaftState({
-      durable: { patienceMs: electionMinMs },
+      durable: { votePromiseMs: electionMinMs },
       state: { role: sampleFollowerRole(MEMBER_B), tuning: slowTuning },
     });
     const first = receiveHeartbeat(state);
     expect(promised(first)).toBe(electionMinMs);
     expect(first[1].map((action) => action.do)).toEqual(["send", "persist"]);
-    expect(listPersistedStates(first[1])[0]).toMatchObject({ patienceMs: slowTuning.electionMinMs });
+    expect(listPersistedStates(first[1])[0]).toMatchObject({ votePromiseMs: slowTuning.electionMinMs });
     expect(promised(receiveHeartbeat(first[0], SAMPLE_NOW_MS + 100))).toBe(slowTuning.electionMinMs);
   });
 
   test("has the maximum length only while the leader cannot be replaced", () => {
     const needed = sampleHeartbeat({ from: MEMBER_B, needed: true });
     const first = deliverMessage(sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B) } }), needed);
-    expect(listPersistedStates(first[1]).at(-1)).toMatchObject({ patienceMs: 4 * electionMinMs });
+    expect(listPersistedStates(first[1]).at(-1)).toMatchObject({ votePromiseMs: 4 * electionMinMs });
     const next = step(
       first[0],
       { type: "message", message: needed },
@@ -144,13 +144,13 @@ describe("a follower's promise", () => {
       votePromiseMs: slowTuning.electionMinMs,
     });
     const first = receiveHeartbeat(
-      sampleRaftState({ durable: { patienceMs: slowTuning.electionMinMs }, state: { role } }),
+      sampleRaftState({ durable: { votePromiseMs: slowTuning.electionMinMs }, state: { role } }),
     );
     expect(promised(first)).toBe(slowTuning.electionMinMs - 100);
     expect(listPersistedStates(first[1])).toEqual([]);
     const later = receiveHeartbeat(first[0], SAMPLE_NOW_MS + slowTuning.electionMinMs);
     expect(promised(later)).toBe(electionMinMs);
-    expect(listPersistedStates(later[1])[0]).toMatchObject({ patienceMs: electionMinMs });
+    expect(listPersistedStates(later[1])[0]).toMatchObject({ votePromiseMs: electionMinMs });
   });
 });
 
@@ -193,13 +193,13 @@ describe("the leader's lease", () => {
 test("I7: a promise from before a restart stays persisted and delays the member's candidacy", () => {
   const long = 4 * electionMinMs;
   const restarted = sampleRaftState({
-    durable: { patienceMs: long },
+    durable: { votePromiseMs: long },
     state: { startedAt: SAMPLE_NOW_MS - 100 },
   });
   const receiveHeartbeat = (now: number): RaftStepResult =>
     step(restarted, { type: "message", message: sampleHeartbeat() }, { now, random: 0 });
   const [heard] = receiveHeartbeat(SAMPLE_NOW_MS);
-  expect(heard.durable.patienceMs).toBe(long);
+  expect(heard.durable.votePromiseMs).toBe(long);
   expect(heard.deadlines.election).toBe(SAMPLE_NOW_MS - 100 + long);
-  expect(receiveHeartbeat(SAMPLE_NOW_MS - 100 + long)[0].durable.patienceMs).toBe(electionMinMs);
+  expect(receiveHeartbeat(SAMPLE_NOW_MS - 100 + long)[0].durable.votePromiseMs).toBe(electionMinMs);
 });

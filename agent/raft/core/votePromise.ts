@@ -120,7 +120,7 @@ const getRemainingPromiseMs = (state: RaftState, leader: MemberId, now: number):
  */
 export function computeVotePromiseMs(state: RaftState, leader: MemberId, now: number): number {
   const desiredMs = getEffectiveElectionMinMs(state, now);
-  const stored = state.durable.patienceMs ?? state.tuning.electionMinMs;
+  const stored = state.durable.votePromiseMs ?? state.tuning.electionMinMs;
   return Math.max(Math.min(desiredMs, stored), getRemainingPromiseMs(state, leader, now));
 }
 
@@ -128,8 +128,10 @@ export function computeVotePromiseMs(state: RaftState, leader: MemberId, now: nu
  * Returns the time until which a promise from before this process started may apply. The leader that it was
  * made to is unknown.
  */
-export const getPreRestartPromiseExpiry = ({ startedAt, durable: { patienceMs = 0 } }: RaftState): number =>
-  startedAt + patienceMs;
+export const getPreRestartPromiseExpiry = ({
+  startedAt,
+  durable: { votePromiseMs = 0 },
+}: RaftState): number => startedAt + votePromiseMs;
 
 /**
  * Persists the promise for future replies. This happens after the current reply is sent, because the disk may
@@ -140,7 +142,7 @@ export function persistVotePromise(state: RaftState, { now }: RaftStepInput): Ra
   const boundUntil = Math.max(getVotePromiseExpiry(state), getPreRestartPromiseExpiry(state));
   return boundUntil - now > desiredMs
     ? withoutActions(state)
-    : persistState(state, { patienceMs: desiredMs });
+    : persistState(state, { votePromiseMs: desiredMs });
 }
 
 /**

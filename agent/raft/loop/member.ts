@@ -10,7 +10,7 @@ export function summariseRaftMember(state: RaftState): MemberSummary {
   return {
     id: durable.memberId,
     clusterId: durable.clusterId,
-    formerClusterIds: durable.former,
+    formerClusterIds: durable.formerClusterIds,
     role: getMemberRole(state),
     epoch: durable.term,
     leadership: getLeadershipStage(role),

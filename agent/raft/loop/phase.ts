@@ -51,8 +51,8 @@ export function describeRaftPhase(state: RaftState, details: MemberPhaseDetails 
   if (role.role === "leader")
     return `${describeLeader(state, role, details)}${describeRejectedClients(details)}`;
   if (state.shuttingDown) return "shutting down";
-  if (durable.quarantined !== "")
-    return `diverged: has errant transactions ${durable.quarantined}; rejecting clients until it is rebuilt${describeRebuildPolicy(state)}`;
+  if (durable.errantGtids !== "")
+    return `diverged: has errant transactions ${durable.errantGtids}; rejecting clients until it is rebuilt${describeRebuildPolicy(state)}`;
   if (durable.config === undefined) return describeJoining(state);
   const mysqld = describeMysqld(state);
   if (mysqld !== undefined) return mysqld;

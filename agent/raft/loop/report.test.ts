@@ -203,13 +203,13 @@ const phases: { name: string; state: RaftState; lagMs?: number; expectedMessage:
   },
   {
     name: "diverged",
-    state: voter({ role: follower(), on: { quarantined: "u:1-3" } }),
+    state: voter({ role: follower(), on: { errantGtids: "u:1-3" } }),
     expectedMessage: "diverged: has errant transactions u:1-3; rejecting clients until it is rebuilt",
   },
   {
     name: "diverged, with automatic rebuilds",
     state: {
-      ...voter({ role: follower(), on: { quarantined: "u:1-3" } }),
+      ...voter({ role: follower(), on: { errantGtids: "u:1-3" } }),
       intent: { clusterId: "c", members: [], initialised: true, rebuildDiverged: true },
     },
     expectedMessage:
@@ -315,7 +315,7 @@ describe("serving state, readiness and role", () => {
       state: voter({ role: follower(), health: { serving: false, lagMs: 0, address: "" } }),
       role: "replica",
     },
-    { name: "I9: diverged", state: voter({ role: follower(), on: { quarantined: "u:1" } }), role: "unknown" },
+    { name: "I9: diverged", state: voter({ role: follower(), on: { errantGtids: "u:1" } }), role: "unknown" },
     {
       name: "learner",
       state: voter({ role: follower(), on: { config: { ...config, voters: ["shop-1.b"] } } }),

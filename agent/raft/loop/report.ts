@@ -59,7 +59,7 @@ export function buildRaftStatusReport(input: RaftStatusInput): TopologyStatusRep
     mysqld: getMysqldState(state),
     waitsForOthers: isMysqldStartDeferred(state) || undefined,
     writesBlocked,
-    errant: state.durable.quarantined,
+    errant: state.durable.errantGtids,
     quorum: buildQuorumStatus(input),
     delayMs: delayMs > 0 ? delayMs : undefined,
   };

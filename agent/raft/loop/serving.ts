@@ -34,7 +34,7 @@ export function isServingAsReplica(state: RaftState): boolean {
 
 function isFollowing({ role, durable }: RaftState): boolean {
   const done = role.role === "follower" && role.leader !== undefined && role.followStatus === "done";
-  return done && durable.quarantined === "";
+  return done && durable.errantGtids === "";
 }
 
 /**
@@ -58,7 +58,7 @@ export function getMemberRole(state: RaftState): MemberRole {
   const { durable, role } = state;
   if (state.dataless) return "witness";
   const config = durable.config;
-  if (durable.quarantined !== "" || config === undefined) return "unknown";
+  if (durable.errantGtids !== "" || config === undefined) return "unknown";
   if (role.role === "leader" && role.phase === "open") return "primary";
   if (config.witnesses.includes(durable.memberId)) return "witness";
   return config.voters.includes(durable.memberId) ? "replica" : "learner";

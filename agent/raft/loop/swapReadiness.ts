@@ -4,7 +4,7 @@ import type { DataSwapReadiness } from "../../topology/topology";
 
 export const getDataSwapReadiness = (state: RaftState): DataSwapReadiness => ({
   blockedReason: findSwapBlocker(state),
-  wasLastLeader: state.durable.ledTerm === state.durable.term,
+  wasLastLeader: state.durable.lastWonTerm === state.durable.term,
 });
 
 /** A primary that has stepped down counts until its fence has finished. */

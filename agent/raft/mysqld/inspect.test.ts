@@ -48,7 +48,7 @@ const supervisor = (mysqld: object = { pid: 7, kind: "serve", armed: true }): Pr
     });
   });
 
-function createAgentMysqld(readOnlyTimeoutMs = 100, relaxed = false) {
+function createAgentMysqld(readOnlyTimeoutMs = 100, isDurabilityRelaxed = false) {
   const at = (name: string): string => join(directory, name);
   const options: Partial<ManagedMysqldOptions> = {
     bootId: "boot",
@@ -62,7 +62,7 @@ function createAgentMysqld(readOnlyTimeoutMs = 100, relaxed = false) {
     },
     secrets: () => Promise.resolve({ system: { username: "porpoise", password: "" } }),
     hostState: {
-      bootRecord: { bootId: "boot", running: true, relaxed },
+      bootRecord: { bootId: "boot", mayBeRunning: true, isDurabilityRelaxed },
       durable: { clusterId: "" },
       mustHaveData: true,
       isRestored: false,

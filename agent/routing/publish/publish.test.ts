@@ -282,7 +282,7 @@ describe("the publisher", () => {
     follow(leading(6, { role: "follower", lastReplyAt: 0, votePromiseMs: 0, followStatus: "no" }));
     await labelled("replica");
     expect(patched() - before).toBe(1); // Nothing is written during an election.
-    follow({ ...leading(4), durable: { ...leading(4).durable, quarantined: "u:1" } });
+    follow({ ...leading(4), durable: { ...leading(4).durable, errantGtids: "u:1" } });
     await labelled(null);
   });
 

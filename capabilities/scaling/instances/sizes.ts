@@ -23,7 +23,7 @@ export function observeInstanceResize(
 ): ResizeFields {
   const { cluster, member } = input;
   if (!pod || !target || member.kind === "witness") return {};
-  const revisionWith = (own: ContainerResources): string => {
+  const computeRevision = (own: ContainerResources): string => {
     const spec = { ...cluster.spec, resources: own } as DefaultedCluster["spec"];
     return computePodRevision({ ...input, cluster: { ...cluster, spec } });
   };
@@ -33,7 +33,7 @@ export function observeInstanceResize(
     statefulSet,
     revision: target.revision,
     desiredResources,
-    revisionWith,
+    computeRevision,
   });
   if (revision === undefined) return {};
   return {

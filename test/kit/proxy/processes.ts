@@ -17,6 +17,7 @@ import type { LoopbackCluster } from "../process/cluster";
 import { POD_NODE_BINARY, LOOPBACK_PORTS } from "../process/instance";
 import { waitUntil } from "../waits";
 import { HAPROXY_PACKAGES } from "./packages";
+import { encodeRouterMetadata } from "../../../api/wire/proxy";
 import { buildRouterListenerAddresses, prepareMysqlRouter } from "./router";
 
 export const PROXY_SIDECAR_BUNDLE = join(__dirname, "../../../dist/agent/guide.js");
@@ -62,7 +63,7 @@ export async function startProxyPod(
     healthPort: ports.health,
     mysqlPort: ports.mysql,
     listen: { host, port: PROXY_PORTS.sidecar },
-    ...(proxy.type === "router" && { router: buildRouterListenerAddresses(host) }),
+    ...(proxy.type === "router" && { router: encodeRouterMetadata(buildRouterListenerAddresses(host)) }),
   };
   await writeFile(file, buildHaproxyConfig(proxy, { listen: [host], loopback: host, runDirectory: folder }));
   await writeFile(sidecarConfigFile, JSON.stringify(config));

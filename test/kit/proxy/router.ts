@@ -12,9 +12,9 @@ import { MYSQL_ROUTER_PACKAGES } from "./packages";
 
 /** Builds the sidecar's MySQL Router configuration for a pod at `host`. */
 export const buildRouterListenerAddresses = (host: string): RouterMetadataConfig => ({
-  asked: `${host}:${PROXY_PORTS.routerMetadata}`,
-  write: `${host}:${PROXY_PORTS.routerWrite}`,
-  read: `${host}:${PROXY_PORTS.routerRead}`,
+  metadataAddress: `${host}:${PROXY_PORTS.routerMetadata}`,
+  primaryAddress: `${host}:${PROXY_PORTS.routerWrite}`,
+  replicaAddress: `${host}:${PROXY_PORTS.routerRead}`,
 });
 
 export interface MysqlRouterProcessOptions {
@@ -65,7 +65,7 @@ export async function prepareMysqlRouter(
     configFile,
     runDirectory,
     listen: host,
-    metadataAddress: buildRouterListenerAddresses(host).asked,
+    metadataAddress: buildRouterListenerAddresses(host).metadataAddress,
     tlsRules,
   });
   const env = { PATH: `${bin}:${process.env["PATH"] ?? ""}` };

@@ -1,7 +1,7 @@
 /**
  * Controls HAProxy through its admin socket, and serves cluster metadata to MySQL Router if it is configured.
  */
-import type { HaproxySidecarConfig } from "../../../api/wire/proxy";
+import { decodeRouterMetadata, type HaproxySidecarConfig } from "../../../api/wire/proxy";
 import type { ProxyDriver, ProxyLogger } from "../driver";
 import { startRouterMetadataServer } from "../router/server";
 import { HaproxyBackendSync } from "./syncBackends";
@@ -10,7 +10,8 @@ import { startPlaceholderServer } from "./waitingRoom";
 
 export function createHaproxyDriver(config: HaproxySidecarConfig, log: ProxyLogger): ProxyDriver {
   let routerRefreshes = 0;
-  if (config.router) startRouterMetadataServer(config.router, () => (routerRefreshes += 1));
+  if (config.router)
+    startRouterMetadataServer(decodeRouterMetadata(config.router), () => (routerRefreshes += 1));
   const sync = new HaproxyBackendSync({ config, log });
   startPlaceholderServer(config.run, () => sync.resync());
   return {

@@ -5,9 +5,9 @@ import { answerRouterMetadataQuery } from "./metadata";
 import { startRouterMetadataServer } from "./server";
 
 const config: RouterMetadataConfig = {
-  asked: "127.0.0.1:28406",
-  write: "127.0.0.1:3306",
-  read: "127.0.0.1:3307",
+  metadataAddress: "127.0.0.1:28406",
+  primaryAddress: "127.0.0.1:3306",
+  replicaAddress: "127.0.0.1:3307",
 };
 
 test("reports the proxy's two ports as members and hides the metadata server", () => {

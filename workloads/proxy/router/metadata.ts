@@ -22,13 +22,13 @@ interface RouterMember {
  * come first, and is hidden from clients.
  */
 const listMembers = ({
-  asked: metadataAddress,
-  write,
-  read,
+  metadataAddress,
+  primaryAddress,
+  replicaAddress,
 }: RouterMetadataConfig): readonly RouterMember[] => [
   { id: "asked", address: metadataAddress, role: "PRIMARY", attributes: '{"tags":{"_hidden":true}}' },
-  { id: "write", address: write, role: "PRIMARY", attributes: "{}" },
-  { id: "read", address: read, role: "SECONDARY", attributes: "{}" },
+  { id: "write", address: primaryAddress, role: "PRIMARY", attributes: "{}" },
+  { id: "read", address: replicaAddress, role: "SECONDARY", attributes: "{}" },
 ];
 
 type Answer = (members: readonly RouterMember[]) => RouterMetadataRows;

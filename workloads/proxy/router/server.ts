@@ -7,7 +7,7 @@ export function startRouterMetadataServer(
   config: RouterMetadataConfig,
   onRefresh?: () => void,
 ): MysqlProtocolServer {
-  const [host = "", port] = config.asked.split(":");
+  const [host = "", port] = config.metadataAddress.split(":");
   return startMysqlProtocolServer([Number(port), host], {
     version: EMULATED_SERVER_VERSION,
     reply(statement) {

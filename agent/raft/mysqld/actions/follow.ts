@@ -272,7 +272,8 @@ function buildRepointStatements(
  */
 async function recordRelaxedDurability({ server, throwIfSuperseded }: MysqldActionContext): Promise<void> {
   const { hostState } = server.options;
-  if (!hostState.bootRecord.relaxed) await hostState.saveHost({ ...hostState.bootRecord, relaxed: true });
+  if (!hostState.bootRecord.isDurabilityRelaxed)
+    await hostState.saveHost({ ...hostState.bootRecord, isDurabilityRelaxed: true });
   throwIfSuperseded();
 }
 

@@ -42,8 +42,8 @@ export const openPrimaryToClients: MysqldActionHandler<"open"> = async (context)
   // A primary always runs with full durability. Until this is saved, a power loss only makes it abstain
   // needlessly.
   const { hostState } = server.options;
-  if (hostState.bootRecord.relaxed)
-    void hostState.saveHost({ ...hostState.bootRecord, relaxed: false }).catch(() => undefined);
+  if (hostState.bootRecord.isDurabilityRelaxed)
+    void hostState.saveHost({ ...hostState.bootRecord, isDurabilityRelaxed: false }).catch(() => undefined);
   return { type: "opened", term };
 };
 

@@ -27,7 +27,7 @@ test.each([
     statefulSet,
     desiredResources,
     revision: "new",
-    revisionWith: () => "old",
+    computeRevision: () => "old",
   });
   expect(state.revision ?? "old").toBe(expected);
 });
@@ -46,11 +46,11 @@ test.each<[string, ContainerResources["limits"], ContainerResources]>([
     requests: { ...specify(cpu).requests, ...added.requests },
     limits: { ...limits, ...added.limits },
   });
-  const revisionWith = (resources: ContainerResources) => toCanonicalSpecJson({ resources }) ?? "";
+  const computeRevision = (resources: ContainerResources) => toCanonicalSpecJson({ resources }) ?? "";
   const mutated = [{ name: "mysql", resources: mutate("1") }];
   // The annotation remains from an earlier change of the spec's ephemeral storage.
   const annotations = {
-    [ANNOTATION.revision]: revisionWith(specify("1")),
+    [ANNOTATION.revision]: computeRevision(specify("1")),
     [ANNOTATION.ephemeralStorageChanged]: "true",
   };
   const { pendingResize } = evaluatePodResize({
@@ -61,8 +61,8 @@ test.each<[string, ContainerResources["limits"], ContainerResources]>([
     } as unknown as Pod,
     statefulSet: undefined,
     desiredResources: specify("2") as V1ResourceRequirements,
-    revision: revisionWith(specify("2")),
-    revisionWith,
+    revision: computeRevision(specify("2")),
+    computeRevision,
   });
   expect(pendingResize?.desired).toEqual(mutate("2"));
 });

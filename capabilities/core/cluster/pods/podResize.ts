@@ -58,7 +58,7 @@ interface ResizeInput {
   readonly revision: string;
   readonly desiredResources: V1ResourceRequirements;
   /** Computes the revision that the spec would have with these resources. */
-  revisionWith(resources: ContainerResources): string;
+  computeRevision(resources: ContainerResources): string;
 }
 
 const CONTAINER = "mysql";
@@ -108,7 +108,7 @@ function evaluateChangedPod(
   const original = record?.made ?? requested;
   // No candidate matches if anything other than the resources has changed.
   const specified =
-    original && listCandidateSpecs(original).find((one) => input.revisionWith(one) === originalRevision);
+    original && listCandidateSpecs(original).find((one) => input.computeRevision(one) === originalRevision);
   if (!requested || !specified || needsRestartForDisk(input, pod, specified)) return {};
   const desired = computeDesiredResources(input.desiredResources, original, specified);
   if (record?.done === true && record.revision === revision) return { revision };

@@ -27,9 +27,9 @@ export const ROUTER_PATHS = {
 
 /** The loopback addresses that the sidecar needs to answer Router's metadata queries. */
 export const ROUTER_SIDECAR_CONFIG: RouterMetadataConfig = {
-  asked: `127.0.0.1:${PROXY_PORTS.routerMetadata}`,
-  write: `127.0.0.1:${PROXY_PORTS.routerWrite}`,
-  read: `127.0.0.1:${PROXY_PORTS.routerRead}`,
+  metadataAddress: `127.0.0.1:${PROXY_PORTS.routerMetadata}`,
+  primaryAddress: `127.0.0.1:${PROXY_PORTS.routerWrite}`,
+  replicaAddress: `127.0.0.1:${PROXY_PORTS.routerRead}`,
 };
 
 /** Returns the lines that precede `proxy.config`. */

@@ -5,7 +5,7 @@
 import { ANNOTATION } from "../../../../api/kinds/labels";
 import { resourceNames } from "../../../../api/kinds/names";
 import type { InstallationImages } from "../../../../api/mysql/images";
-import { PROXY_PATHS, PROXY_PORTS } from "../../../../api/wire/proxy";
+import { encodeRouterMetadata, PROXY_PATHS, PROXY_PORTS } from "../../../../api/wire/proxy";
 import type { ThirdPartyContainerDefinition } from "../../../core/cluster/pods/pod";
 import { buildAnnotationVolumeItem, buildSecretVolume } from "../../../core/cluster/pods/volumes";
 import { buildHaproxyConfig } from "../haproxy/config";
@@ -43,7 +43,10 @@ export const routerKind: ProxyKind = {
       tlsRules: getClusterTlsRules(cluster.spec),
     }),
   }),
-  buildSidecarSettings: (input) => ({ ...buildHaproxySidecarSettings(input), router: ROUTER_SIDECAR_CONFIG }),
+  buildSidecarSettings: (input) => ({
+    ...buildHaproxySidecarSettings(input),
+    router: encodeRouterMetadata(ROUTER_SIDECAR_CONFIG),
+  }),
   buildContainers: (input, images) => [
     buildHaproxyContainer(input, images),
     buildRouterContainer(input, images),
@@ -62,7 +65,7 @@ function buildRouterContainer(
     configFile: `${CONFIG_DIRECTORY}/${CONFIG_FILE}`,
     runDirectory,
     listen,
-    metadataAddress: ROUTER_SIDECAR_CONFIG.asked,
+    metadataAddress: ROUTER_SIDECAR_CONFIG.metadataAddress,
     tlsRules: getClusterTlsRules(cluster.spec),
   };
   const items = [buildAnnotationVolumeItem(CONFIG_FILE, ANNOTATION.router)];

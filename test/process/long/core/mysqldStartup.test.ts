@@ -29,9 +29,9 @@ test("SET PERSIST does not unfence the next start, and a clean shutdown is recor
   await member.sql("SET PERSIST offline_mode=OFF");
   await member.sql("SET PERSIST super_read_only=OFF");
   await member.sql("SET GLOBAL super_read_only=ON");
-  expect(member.store.bootRecord).toMatchObject({ running: true });
+  expect(member.store.bootRecord).toMatchObject({ mayBeRunning: true });
   await member.mysql.stop({ clean: true, limitMs: MYSQLD_BOOT_TIMEOUT_MS });
-  expect(member.store.bootRecord).toMatchObject({ running: false });
+  expect(member.store.bootRecord).toMatchObject({ mayBeRunning: false });
   await member.startMysqld(0);
   expect((await member.sql(SELECT_SETTINGS))[0]).toEqual(FENCED_SETTINGS);
 });

@@ -47,7 +47,7 @@ async function restoredMember(): Promise<LabMember> {
   const limits = { ...LONG_FENCE_TIMEOUTS, secretPollMs: 500, driftCheckMs: 500 };
   const member = await lab.member(2, { userConfig: "default_time_zone=+02:00", limits });
   await cp(backup, join(member.directory, "mysql"), { recursive: true });
-  await member.store.saveHost({ ...member.store.bootRecord, oldAccounts: true });
+  await member.store.saveHost({ ...member.store.bootRecord, hasRestoredPasswords: true });
   return member;
 }
 
@@ -113,7 +113,7 @@ test.each(["raft", "group"])(
     expect(await start(member, topology)).toBeUndefined();
     await expectStartupComplete(member);
     expect(member.mysql.snapshot()).toMatchObject({ startupFailure: undefined, keyring: { rotation } });
-    expect(member.store.bootRecord.oldAccounts).toBeUndefined();
+    expect(member.store.bootRecord.hasRestoredPasswords).toBeUndefined();
     expect(await member.executedGtids()).toBe("");
     expect(await findFilesContainingText(join(member.directory, "mysql/shop"), PLAIN_TEXT_MARKER)).toEqual(
       [],
