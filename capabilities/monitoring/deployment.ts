@@ -65,10 +65,7 @@ export interface ExporterDeploymentInput {
   readonly hasExternalCert: boolean;
   /** True if Prometheus must discover the pod through annotations instead of a PodMonitor. */
   readonly usesScrapeAnnotations: boolean;
-  /**
-   * True once the pod's Secrets exist, unless the cluster is stopped. Otherwise the Deployment has no
-   * replicas.
-   */
+  /** The Deployment has replicas only if this is true: its Secrets exist and the cluster is not stopped. */
   readonly isReady: boolean;
 }
 
@@ -78,12 +75,12 @@ export function buildMetricsServerConfig({
   cluster,
   monitoring,
   hasExternalCert,
-}: Omit<ExporterDeploymentInput, "isReady" | "usesScrapeAnnotations">) {
+}: Omit<ExporterDeploymentInput, "isReady" | "usesScrapeAnnotations">): MetricsConfig {
   const { name: clusterName, namespace = "" } = cluster.metadata;
   const { exporter = {}, queriesFrom = [] } = monitoring;
   const port = hasExternalCert ? MYSQL_ADMIN_PORT : MYSQL_PORT;
   const authority = `${METRICS_PATHS.tls}/ca.crt`;
-  const config: MetricsConfig = {
+  return {
     namespace,
     cluster: clusterName,
     listen: { port: METRICS_PORT },
@@ -110,7 +107,6 @@ export function buildMetricsServerConfig({
       },
     }),
   };
-  return config;
 }
 
 export function buildExporterDeployment(
@@ -163,7 +159,8 @@ function buildPodAnnotations(input: ExporterDeploymentInput): Record<string, str
 
 function buildVolumes({ cluster, monitoring }: ExporterDeploymentInput): readonly PodVolumes[] {
   const { name: clusterName } = cluster.metadata;
-  const login = ["username", "password"];
+  const mountAccount = (name: string, account: string, path: string) =>
+    mountReadOnly(buildSecretVolume(name, getMonitoringSecretName(account), ["username", "password"]), path);
   const { queriesFrom = [] } = monitoring;
   return [
     mountJobConfig(METRICS_PATHS.config),
@@ -173,10 +170,7 @@ function buildVolumes({ cluster, monitoring }: ExporterDeploymentInput): readonl
     ),
     ...(isExporterEnabled(monitoring)
       ? [
-          mountReadOnly(
-            buildSecretVolume("account", getMonitoringSecretName(resourceNames.exporter(clusterName)), login),
-            METRICS_PATHS.account,
-          ),
+          mountAccount("account", resourceNames.exporter(clusterName), METRICS_PATHS.account),
           mountWritable(
             { name: "login", emptyDir: { medium: "Memory", sizeLimit: "1Mi" } },
             METRICS_PATHS.login,
@@ -184,16 +178,7 @@ function buildVolumes({ cluster, monitoring }: ExporterDeploymentInput): readonl
         ]
       : []),
     ...(queriesFrom.length > 0
-      ? [
-          mountReadOnly(
-            buildSecretVolume(
-              "queries-account",
-              getMonitoringSecretName(resourceNames.queries(clusterName)),
-              login,
-            ),
-            METRICS_PATHS.queriesAccount,
-          ),
-        ]
+      ? [mountAccount("queries-account", resourceNames.queries(clusterName), METRICS_PATHS.queriesAccount)]
       : []),
     ...queriesFrom.map((source, index) => buildQueriesVolume(source, index)),
   ];

@@ -9,7 +9,7 @@ const pod = (status: object): Pod => ({
   metadata: { name: "shop-exporter-1", namespace: "retail" },
   status,
 });
-const container = (name: string, more: object) => ({ name, restartCount: 0, ...more });
+const exporter = (more: object) => ({ containerStatuses: [{ name: "exporter", restartCount: 0, ...more }] });
 const waiting = (reason: string, message?: string) => ({ state: { waiting: { reason, message } } });
 const ended = { lastState: { terminated: { exitCode: 1, reason: "Error" } } };
 const since = (startedAt: string) => ({ state: { running: { startedAt } } });
@@ -20,39 +20,20 @@ const LOOP =
   "exporter pod shop-exporter-1 to start: container exporter keeps crashing (Error, exit code 1). Check its log: kubectl logs shop-exporter-1 -c exporter --previous";
 const NO_IMAGE =
   "exporter pod shop-exporter-1 to start: corp/exporter:1: not found. Check spec.monitoring.exporter.image and spec.imagePullSecrets";
+const BACK_OFF = 'Back-off pulling image "corp/exporter:1": ErrImagePull: corp/exporter:1: not found';
 
 test.each<[string, object, object, string | undefined]>([
-  [
-    "ignores a running container",
-    { containerStatuses: [container("exporter", since("2026-11-21T11:59:59Z"))] },
-    {},
-    undefined,
-  ],
-  [
-    "ignores a container that is being created",
-    { containerStatuses: [container("exporter", waiting("ContainerCreating"))] },
-    {},
-    undefined,
-  ],
+  ["ignores a running container", exporter(since("2026-11-21T11:59:59Z")), {}, undefined],
+  ["ignores a container that is being created", exporter(waiting("ContainerCreating")), {}, undefined],
   [
     "reports an image pull error",
-    { containerStatuses: [container("exporter", waiting("ErrImagePull", "corp/exporter:1: not found"))] },
+    exporter(waiting("ErrImagePull", "corp/exporter:1: not found")),
     {},
     NO_IMAGE,
   ],
   [
     "reports the same image pull error during backoff",
-    {
-      containerStatuses: [
-        container(
-          "exporter",
-          waiting(
-            "ImagePullBackOff",
-            'Back-off pulling image "corp/exporter:1": ErrImagePull: corp/exporter:1: not found',
-          ),
-        ),
-      ],
-    },
+    exporter(waiting("ImagePullBackOff", BACK_OFF)),
     {},
     NO_IMAGE,
   ],
@@ -62,33 +43,16 @@ test.each<[string, object, object, string | undefined]>([
     {},
     "exporter pod shop-exporter-1 to start: 0/3 nodes are available",
   ],
-  [
-    "reports a crash loop",
-    {
-      containerStatuses: [
-        container("exporter", { ...waiting("CrashLoopBackOff", "back-off 40s"), ...ended }),
-      ],
-    },
-    {},
-    LOOP,
-  ],
+  ["reports a crash loop", exporter({ ...waiting("CrashLoopBackOff", "back-off 40s"), ...ended }), {}, LOOP],
   [
     "reports a crash loop while the container is briefly running",
-    {
-      containerStatuses: [
-        container("exporter", { ...since("2026-11-21T11:59:50Z"), ...ended, restartCount: 5 }),
-      ],
-    },
+    exporter({ ...since("2026-11-21T11:59:50Z"), ...ended, restartCount: 5 }),
     {},
     LOOP,
   ],
   [
     "ignores a container that has recovered from a crash loop",
-    {
-      containerStatuses: [
-        container("exporter", { ...since("2026-11-21T11:50:00Z"), ...ended, restartCount: 5 }),
-      ],
-    },
+    exporter({ ...since("2026-11-21T11:50:00Z"), ...ended, restartCount: 5 }),
     {},
     undefined,
   ],

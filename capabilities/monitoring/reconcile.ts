@@ -90,20 +90,15 @@ async function applyMonitoring(
   const { applier, cluster, name, secrets, settings } = context;
   const hasExternalCert = hasExternalCertificate(secrets.get(resourceNames.tlsSecret(name)));
   const accounts = buildMonitoringAccounts({ cluster, monitoring, hasExternalCert });
-  const { foreignObjects } = await applyAccounts(context, accounts, unwatchedApplier);
+  const foreignAccounts = await applyAccounts(context, accounts, unwatchedApplier);
   const prometheus = await applyPrometheusObjects(context, monitoring, unwatchedApplier);
   // A replica cluster's accounts are created at its promotion. Until then, a login would report MySQL as down.
   const canLogIn = cluster.spec.replicaOf === undefined || cluster.status?.replicaOf?.state === "Writing";
   const collected = canLogIn ? monitoring : { ...monitoring, exporter: { enabled: false }, queriesFrom: [] };
   const missingSecrets = canLogIn ? await findMissingSecrets(context, accounts, storedDeployment) : [];
   const isReady = !isStopRequested(cluster) && missingSecrets.length === 0;
-  const input = {
-    cluster,
-    monitoring: collected,
-    hasExternalCert,
-    usesScrapeAnnotations: prometheus.usesScrapeAnnotations,
-    isReady,
-  };
+  const { usesScrapeAnnotations } = prometheus;
+  const input = { cluster, monitoring: collected, hasExternalCert, usesScrapeAnnotations, isReady };
   const hasDashboard = monitoring.dashboard?.enabled !== false;
   if (!hasDashboard) await deleteOwnedObject(context, dashboardRef(name));
   const dashboards = hasDashboard ? [buildDashboardConfigMap(cluster, monitoring.dashboard ?? {})] : [];
@@ -111,19 +106,15 @@ async function applyMonitoring(
   return {
     monitoring: isStopRequested(cluster)
       ? {}
-      : await observeExporter(context, { storedDeployment, missingSecrets }),
-    ...appendNameConflicts(context, [...foreignObjects, ...prometheus.foreignObjects, ...others]),
+      : await observeExporter(context, storedDeployment, missingSecrets),
+    ...appendNameConflicts(context, [...foreignAccounts, ...prometheus.foreignObjects, ...others]),
   };
-}
-
-interface ExporterState {
-  readonly storedDeployment: Deployment | undefined;
-  readonly missingSecrets: readonly string[];
 }
 
 async function observeExporter(
   { kube, name, namespace, now }: ReconcileContext,
-  { storedDeployment, missingSecrets }: ExporterState,
+  storedDeployment: Deployment | undefined,
+  missingSecrets: readonly string[],
 ): Promise<ObservedClusterState["monitoring"]> {
   if (missingSecrets.length > 0)
     return { waitsFor: `Secret ${missingSecrets.join(" and Secret ")} to be created` };
@@ -155,15 +146,11 @@ async function applyPrometheusObjects(
       ? []
       : [buildPrometheusRule(cluster, { labels: podMonitorSpec.labels, ...alerts })]),
   ];
-  const surplus = (["PodMonitor", "PrometheusRule"] as const).filter(
-    (kind) => !objects.some((object) => object.kind === kind),
-  );
+  const surplus = (["PodMonitor", "PrometheusRule"] as const)
+    .filter((kind) => !objects.some((object) => object.kind === kind))
+    .map((kind) => prometheusObjectRef(context, kind));
   const kept = await Promise.all(objects.map((object) => unwatched.apply(context, object)));
-  await removeAll(
-    context,
-    surplus.map((kind) => prometheusObjectRef(context, kind)),
-    unwatched,
-  );
+  await removeAll(context, surplus, unwatched);
   const usesScrapeAnnotations = objects.some(
     ({ kind }, at) => kind === "PodMonitor" && kept[at]?.isKindMissing === true,
   );
@@ -175,12 +162,12 @@ async function applyAccounts(
   context: ReconcileContext,
   accounts: readonly KubeObject[],
   unwatched: UnwatchedObjectApplier,
-): Promise<{ readonly foreignObjects: readonly ForeignObject[] }> {
+): Promise<readonly ForeignObject[]> {
   const wanted = accounts.map(({ metadata }) => metadata.name);
   const surplus = accountRefs(context).filter(({ name }) => !wanted.includes(name));
   const kept = await Promise.all(accounts.map((account) => unwatched.apply(context, account)));
   await removeAll(context, surplus, unwatched);
-  return { foreignObjects: kept.flatMap(({ foreignObjects }) => foreignObjects) };
+  return kept.flatMap(({ foreignObjects }) => foreignObjects);
 }
 
 /**

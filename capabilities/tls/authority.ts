@@ -64,25 +64,19 @@ export async function reconcileCaRotation(context: ReconcileContext): Promise<Pa
     await kube.apply(
       buildSecret(context, ca.metadata.name, values, { [ANNOTATION.changed]: formatRfc3339(now) }),
     );
-  const waitsFor =
-    step.do === "wait"
-      ? step.waitsFor
-      : values
-        ? "all instances to load the updated CA certificates"
-        : behind;
-  const issuedAtMs = {
-    ca: getCertificateIssuedMs(info),
-    certificates: await getOldestLeafIssuedMs(context, pem),
-  };
-  const requestedAtMs = {
-    ca: getRotationRequestMs(ca, "rotate"),
-    certificates: getRotationRequestMs(ca, "rotateCertificates"),
-  };
+  const nextWait = values ? "all instances to load the updated CA certificates" : behind;
+  const waitsFor = step.do === "wait" ? step.waitsFor : nextWait;
   return {
     certificateRotation: {
       isManagedCa: true,
-      issuedAtMs,
-      requestedAtMs,
+      issuedAtMs: {
+        ca: getCertificateIssuedMs(info),
+        certificates: await getOldestLeafIssuedMs(context, pem),
+      },
+      requestedAtMs: {
+        ca: getRotationRequestMs(ca, "rotate"),
+        certificates: getRotationRequestMs(ca, "rotateCertificates"),
+      },
       ...(waitsFor !== undefined && { waitsFor }),
     },
   };
@@ -114,14 +108,10 @@ async function buildCaValuesAfterStep(
       trusted.length === 1 ? one.certificate : joinPemCertificates(trusted.map((each) => each.trim())),
   });
   if (step.do === "announce") {
-    const { notBefore, notAfter } = computeValidityFromDays(
-      CA_VALIDITY_DAYS,
-      now,
-      MEMBER_CERTIFICATE_BACKDATE_MS,
-    );
+    const validity = computeValidityFromDays(CA_VALIDITY_DAYS, now, MEMBER_CERTIFICATE_BACKDATE_MS);
     // The new CA needs a distinct name, because some clients look up an issuer by name alone.
     const commonName = `${`${CA_COMMON_NAME_PREFIX}${namespace}/${name}`.slice(0, 46)} ${formatRfc3339(now).slice(0, 16)}Z`;
-    const next = await createCertificateAuthority(commonName, notBefore, notAfter);
+    const next = await createCertificateAuthority(commonName, validity.notBefore, validity.notAfter);
     const values = pair({ certificate, key }, [certificate, next.certificate]);
     return { ...values, [NEXT_CA_KEYS.certificate]: next.certificate, [NEXT_CA_KEYS.key]: next.key };
   }
@@ -133,17 +123,13 @@ async function buildCaValuesAfterStep(
   return step.do === "forget" ? pair({ certificate, key }, [certificate]) : undefined;
 }
 
-/**
- * Describes the Secrets or instances that do not have the current certificates yet, to follow "Waiting for".
- */
+/** Returns a `waitsFor` phrase for the Secrets or instances that lack the current certificates. */
 function describePendingRollout(
   { secrets, name, observed }: ReconcileContext,
   ca: Secret,
 ): string | undefined {
-  const [tls, agent] = [
-    secrets.get(resourceNames.tlsSecret(name)),
-    secrets.get(resourceNames.agentSecret(name)),
-  ];
+  const tls = secrets.get(resourceNames.tlsSecret(name));
+  const agent = secrets.get(resourceNames.agentSecret(name));
   const trusted = splitPemCertificates(readCaTrustBundle(ca));
   const trustsAll = (secret: Secret | undefined): boolean => {
     const known = splitPemCertificates(decodeSecretValue(secret, "ca.crt"));

@@ -43,7 +43,6 @@ import { isMatchingKeyPair } from "./keyPair";
 
 const LOOPBACK = "127.0.0.1";
 
-type Usages = LeafCertificateRequest["usages"];
 type CertificateStatus = NonNullable<ObservedClusterState["tls"]["serverCertificate"]>;
 
 interface LeafSpec {
@@ -51,12 +50,10 @@ interface LeafSpec {
   readonly commonName: string;
   readonly dnsNames: readonly string[];
   readonly ipAddresses: readonly string[];
-  readonly usages: Usages;
+  readonly usages: LeafCertificateRequest["usages"];
 }
 
-/**
- * Issues and renews the certificates. Returns their state and the controller's credentials for the agents.
- */
+/** Returns the certificates' state and the controller's credentials for the agents. */
 export async function reconcileTls(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
   const { name, namespace, settings, cluster } = context;
   const authority = await ensureAuthority(context);
@@ -136,16 +133,9 @@ interface Authority extends CertificateKeyPair {
 async function ensureAuthority(context: ReconcileContext): Promise<Authority> {
   const { name, namespace, now } = context;
   const secret = await ensureSecret(context, resourceNames.caSecret(name), async () => {
-    const { notBefore, notAfter } = computeValidityFromDays(
-      CA_VALIDITY_DAYS,
-      now,
-      MEMBER_CERTIFICATE_BACKDATE_MS,
-    );
-    const made = await createCertificateAuthority(
-      `${CA_COMMON_NAME_PREFIX}${namespace}/${name}`.slice(0, 64),
-      notBefore,
-      notAfter,
-    );
+    const validity = computeValidityFromDays(CA_VALIDITY_DAYS, now, MEMBER_CERTIFICATE_BACKDATE_MS);
+    const commonName = `${CA_COMMON_NAME_PREFIX}${namespace}/${name}`.slice(0, 64);
+    const made = await createCertificateAuthority(commonName, validity.notBefore, validity.notAfter);
     return buildTlsSecretValues(made, made.certificate);
   });
   const stored = readKeyPair(secret);
@@ -159,12 +149,8 @@ async function ensureAuthority(context: ReconcileContext): Promise<Authority> {
   await context.kube.apply(
     buildSecret(context, secret.metadata.name, buildTlsSecretValues(next, next.certificate)),
   );
-  return {
-    ...next,
-    isManaged,
-    trustBundle: next.certificate,
-    renewalMessage: describeRenewal(secret.metadata.name, MISSING_KEY_IDENTIFIERS),
-  };
+  const renewalMessage = describeRenewal(secret.metadata.name, MISSING_KEY_IDENTIFIERS);
+  return { ...next, isManaged, trustBundle: next.certificate, renewalMessage };
 }
 
 interface LeafState {
@@ -223,12 +209,8 @@ async function ensureLeaf(
   if (foreignObject) return { pair, ...getValidity(info, now), foreignObject };
   const renewed = await issueCertificate(authority, { ...leaf, ...validity });
   await replaceCertificate(context, stored, { pair: renewed, authority });
-  return {
-    pair: renewed,
-    notAfter: validity.notAfter,
-    isValid: true,
-    renewalMessage: describeRenewal(leaf.secret, reason),
-  };
+  const renewalMessage = describeRenewal(leaf.secret, reason);
+  return { pair: renewed, notAfter: validity.notAfter, isValid: true, renewalMessage };
 }
 
 const getValidity = (
@@ -299,9 +281,7 @@ async function replaceCertificate(
   );
 }
 
-/**
- * Missing key identifiers and rotation requests are no reason to replace a certificate that a user supplied.
- */
+/** Missing key identifiers and rotation requests are no reason to replace a user's certificate. */
 const filterRenewalCause = (reason: RenewalCause, found: ForeignObject | undefined): RenewalCause =>
   (reason === MISSING_KEY_IDENTIFIERS || reason === "requested") && found ? undefined : reason;
 

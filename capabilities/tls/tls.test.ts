@@ -8,6 +8,7 @@ import {
   inspectCertificate,
   type CertificateKeyPair,
 } from "../core/cluster/secrets/certificates";
+import { decodeSecretValue } from "../core/cluster/secrets/secrets";
 import { ClusterTestHarness } from "../../test/kit/controller/clusterHarness";
 import type { Secret } from "../../lib/kube/objects";
 import { listAgentCertificateNames, listServerCertificateNames } from "./names";
@@ -17,7 +18,6 @@ import {
 } from "../core/cluster/secrets/certificateRenewal";
 
 const now = new Date();
-const leaf = (dnsNames: string[]) => ({ commonName: "x", dnsNames, usages: ["server", "client"] as const });
 let ca: CertificateKeyPair;
 let agent: CertificateKeyPair;
 
@@ -26,7 +26,8 @@ beforeAll(async () => {
   ca = await createCertificateAuthority("porpoise retail/shop", notBefore, notAfter);
   const names = listAgentCertificateNames("shop", "retail", "cluster.local");
   agent = await issueCertificate(ca, {
-    ...leaf(names),
+    commonName: "x",
+    dnsNames: names,
     usages: ["server", "client"],
     ...computeValidityFromDays(90, now),
   });
@@ -81,13 +82,8 @@ test("a certificate is renewed when it is missing, untrusted, expiring or withou
   expect(findCertificateRenewalReason(facts, names, at(59))).toBeUndefined();
   expect(findCertificateRenewalReason(facts, names, at(61))).toBe("expiring");
   const other = await createCertificateAuthority("porpoise retail/shop", now, new Date(now.getTime() + 1e9));
-  expect(
-    findCertificateRenewalReason(
-      await inspectCertificate(agent.certificate, other.certificate),
-      names,
-      at(0),
-    ),
-  ).toBe("untrusted");
+  const untrusted = await inspectCertificate(agent.certificate, other.certificate);
+  expect(findCertificateRenewalReason(untrusted, names, at(0))).toBe("untrusted");
   expect(await inspectCertificate("nonsense", ca.certificate)).toBeUndefined();
 });
 
@@ -114,11 +110,8 @@ test("the certificate honours spec.tls.sans and spec.tls.duration", async () => 
   };
   await harness.createCluster({ tls });
   const shown = async () => {
-    const pem = Buffer.from(
-      harness.kube.find<Secret>("Secret retail/shop-tls")?.data?.["tls.crt"] ?? "",
-      "base64",
-    );
-    return inspectCertificate(pem.toString(), pem.toString());
+    const pem = decodeSecretValue(harness.kube.find<Secret>("Secret retail/shop-tls"), "tls.crt");
+    return inspectCertificate(pem, pem);
   };
   const made = await shown();
   expect(made?.subjectAltNames).toEqual(

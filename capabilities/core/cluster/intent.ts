@@ -21,9 +21,7 @@ import { isAwaitingFinalArchive } from "./lifecycle/finalArchive";
 import type { ObservedInstance } from "./instance";
 import { getUsableMemoryBytes } from "./pods/podResize";
 
-/**
- * Returns the creation time in Unix ms. It distinguishes a recreated object, whose generation restarts at 1.
- */
+/** The creation time in Unix ms, which distinguishes a recreated object, whose generation restarts at 1. */
 export function getIntentEpoch({ metadata }: Pick<MySQLCluster, "metadata">): number {
   return Date.parse(metadata.creationTimestamp ?? "") || 0;
 }
@@ -80,14 +78,8 @@ export function buildAgentIntent(
   },
   instances: readonly Pick<ObservedInstance, "name" | "isBeingRemoved" | "pod">[],
 ): Omit<ClusterIntent, "onlineConfig"> {
-  const {
-    cluster,
-    clusterId,
-    formerClusterIds,
-    initialised,
-    isClosedToWrites = false,
-    isStopBlocked = false,
-  } = context;
+  const { cluster, clusterId, formerClusterIds, initialised, isClosedToWrites, isStopBlocked } = context;
+  const isStopped = (isStopRequested(cluster) && !isStopBlocked) || isClosedToWrites;
   const { failover, services, encryption } = cluster.spec;
   const keyRotation = encryption && cluster.metadata.annotations?.[ANNOTATION.rotate];
   const leaving = new Set(instances.flatMap((one) => (one.isBeingRemoved ? [one.name] : [])));
@@ -107,9 +99,7 @@ export function buildAgentIntent(
     autoFailover: failover.auto,
     ...(failover.onDivergence === "rebuild" && { rebuildDiverged: true }),
     ...(bootstrapsWithData(cluster.spec) && { restored: true }),
-    ...(((isStopRequested(cluster) && !isStopBlocked) ||
-      isClosedToWrites ||
-      isAwaitingFinalArchive(cluster)) && { stopped: true }),
+    ...((isStopped || isAwaitingFinalArchive(cluster)) && { stopped: true }),
     ...buildZoneIntent(cluster, instances),
     ...buildAsyncIntent(cluster.spec),
     ...buildDelayIntent(cluster.spec),

@@ -12,9 +12,7 @@ import type { AgentBundle } from "../../../lib/agentClient/client";
 /** The controller's settings, which are read from its environment at startup. */
 export interface ControllerSettings {
   readonly images: InstallationImages;
-  /**
-   * The repository of the MySQL images, set if a cluster uses an image from elsewhere (api/mysql/catalog.ts).
-   */
+  /** The MySQL images' repository, set if a cluster uses an image from elsewhere (api/mysql/catalog.ts). */
   readonly mysqlRepository?: string;
   readonly clusterDomain: string;
   /** No MySQL image repository is configured, so existing clusters keep theirs (loop/pinnedRepository.ts). */
@@ -84,10 +82,8 @@ export function readLivenessLimits(environment: Readonly<Record<string, string |
     const seconds = Number(environment[name]);
     return Number.isFinite(seconds) && seconds > 0 ? seconds * 1_000 : undefined;
   };
-  const [maxWatchIdleMs, maxResyncAgeMs] = [
-    readMs("PORPOISE_WATCH_LIMIT_SECONDS"),
-    readMs("PORPOISE_SWEEP_LIMIT_SECONDS"),
-  ];
+  const maxWatchIdleMs = readMs("PORPOISE_WATCH_LIMIT_SECONDS");
+  const maxResyncAgeMs = readMs("PORPOISE_SWEEP_LIMIT_SECONDS");
   return {
     ...(maxWatchIdleMs !== undefined && { maxWatchIdleMs }),
     ...(maxResyncAgeMs !== undefined && { maxResyncAgeMs }),

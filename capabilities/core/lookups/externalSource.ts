@@ -1,7 +1,4 @@
-/**
- * The connection settings for an external MySQL server, which the initial copy Job and the replication link
- * use.
- */
+/** The connection settings for an external MySQL server, for the initial copy Job and the replication link. */
 import { resourceNames } from "../../../api/kinds/names";
 import {
   listAccountsToMigrate,
@@ -30,11 +27,8 @@ export async function resolveExternalSource(
   source: ReplicationSourceSpec,
 ): Promise<ResolvedExternalSource | { readonly waitsFor: string }> {
   const { cluster, kube, namespace, observed } = context;
-  const {
-    secretName = "",
-    tls: { mode: tlsMode, verify = "identity", caSecretName } = {},
-    databases,
-  } = source;
+  const { secretName = "", tls = {}, databases } = source;
+  const { mode: tlsMode, verify = "identity", caSecretName } = tls;
   const users = listAccountsToMigrate(source);
   const read = (name: string) => readSecret(kube, namespace, name);
   const needed = [

@@ -90,17 +90,17 @@ export async function createPeerPrimaryClient(
 /** Returns undefined if the instance has no pod with an address, or the agent Secret is missing. */
 export async function resolvePeerAgent(
   { kube }: ReconcileContext,
-  { name: clusterName, namespace }: NamespacedClusterName,
+  { name, namespace }: NamespacedClusterName,
   instance: string,
 ): Promise<AgentEndpoint | undefined> {
   const [pod, secret] = await Promise.all([
     kube.get<Pod>(getInstancePodRef(namespace, instance)),
-    readSecret(kube, namespace, resourceNames.agentSecret(clusterName)),
+    readSecret(kube, namespace, resourceNames.agentSecret(name)),
   ]);
   const ip = pod?.status?.podIP;
   const address = getAgentAddress(
-    { name: clusterName, namespace },
-    { name: instance, pod: { ...(ip !== undefined && { ip }) } },
+    { name, namespace },
+    { name: instance, pod: ip === undefined ? {} : { ip } },
   );
   if (!address || !secret) return undefined;
   const [certificate = "", key = "", authority = ""] = ["tls.crt", "tls.key", "ca.crt"].map((file) =>

@@ -44,9 +44,7 @@ export const buildSourceCredentialsSecret = (
   { credentials }: ResolvedSourceCluster,
 ): Secret => buildSecret(context, resourceNames.link(context.name), credentials);
 
-/**
- * Defaults to the referring cluster's namespace. Returns undefined if the reference names no local cluster.
- */
+/** Defaults to the referring cluster's namespace. Returns undefined if no local cluster is named. */
 export function resolveClusterReference(
   { metadata }: Pick<DefaultedCluster, "metadata">,
   { cluster: name, namespace = metadata.namespace }: { cluster?: string; namespace?: string } = {},
@@ -65,19 +63,12 @@ export async function findLocalSourceCluster(
   if (!cluster) return { waitsFor: `cluster ${sourceName}, which does not exist` };
   const denial = findAccessDenial(own, action, cluster);
   if (denial) return { waitsFor: denial.waitsFor, denial };
-  const [sourceFeatures, ownFeatures] = [cluster.spec.version ?? own.spec.version, own.spec.version].map(
-    getSeriesFeatures,
-  );
+  const series = getSeriesFeatures(cluster.spec.version ?? own.spec.version);
+  const ownSeries = getSeriesFeatures(own.spec.version);
+  const isLater = series && ownSeries && MYSQL_SERIES.indexOf(series) > MYSQL_SERIES.indexOf(ownSeries);
   // A former primary cluster may replicate from a source of a later series, as far as MySQL allows.
-  if (
-    sourceFeatures &&
-    ownFeatures &&
-    MYSQL_SERIES.indexOf(sourceFeatures) > MYSQL_SERIES.indexOf(ownFeatures) &&
-    !own.status?.term
-  )
-    return {
-      waitsFor: `spec.version to be set to ${sourceFeatures.name}, which source cluster ${sourceName} runs`,
-    };
+  if (isLater && !own.status?.term)
+    return { waitsFor: `spec.version to be set to ${series.name}, which source cluster ${sourceName} runs` };
   return readLocalSource(context, cluster);
 }
 
@@ -111,9 +102,7 @@ async function readLocalSource(context: LookupContext, cluster: MySQLCluster): P
   };
 }
 
-/**
- * Porpoise must not trust an externally issued certificate on the MySQL port, and uses the admin port then.
- */
+/** Uses the admin port if the MySQL port has an external certificate, which Porpoise must not trust. */
 export const getSourceEndpoint = (
   { metadata: { name, namespace }, spec }: MySQLCluster,
   tls: Secret,
@@ -150,13 +139,11 @@ export async function findRemoteSourceCluster(context: LookupContext): Promise<S
 }
 
 async function readAccess(
-  context: LookupContext,
+  { kube, cluster }: LookupContext,
   { secretName, caSecretName }: Readonly<Record<"secretName" | "caSecretName", string>>,
 ): Promise<Pick<ResolvedSourceCluster, "credentials" | "agentUsernames"> | { readonly waitsFor: string }> {
   const [account, authority] = await Promise.all(
-    [secretName, caSecretName].map((name) =>
-      readSecret(context.kube, context.cluster.metadata.namespace, name),
-    ),
+    [secretName, caSecretName].map((name) => readSecret(kube, cluster.metadata.namespace, name)),
   );
   const hasLinkAccount = decodeSecretValue(account, "link-password") !== "";
   const needed = [

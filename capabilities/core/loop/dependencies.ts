@@ -1,4 +1,3 @@
-/** The dependencies of a reconcile. */
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import type { ValidationProblem } from "../../../api/kinds/problem";
 import type { ApprovalKeyProvider } from "../../../api/wire/signedApprovals";

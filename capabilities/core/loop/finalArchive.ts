@@ -153,11 +153,8 @@ function reportWait(
     observedGeneration: cluster.metadata.generation,
   } as const;
   const current = listConditionsExcept(cluster, ["Protected", "FinalBackup"]);
-  return writeConditions(
-    dependencies,
-    cluster,
-    setCondition(current, wait, formatRfc3339(dependencies.now())),
-  );
+  const conditions = setCondition(current, wait, formatRfc3339(dependencies.now()));
+  return writeConditions(dependencies, cluster, conditions);
 }
 
 const listConditionsExcept = ({ status }: DefaultedCluster, reasons: readonly string[]) =>

@@ -21,23 +21,13 @@ async function resolveRepository({ runningImage, settings = standard, spec = {},
   const kube = new FakeKube();
   const labels = { "porpoise.dev/cluster": "shop", "app.kubernetes.io/component": "instance" };
   const metadata = { name: "shop-0", namespace: "retail", labels };
-  const containers = [{ name: "mysql", image: runningImage }];
-  const set = {
-    apiVersion: "apps/v1",
-    kind: "StatefulSet",
-    metadata,
-    spec: { template: { spec: { containers } } },
-  };
+  const template = { spec: { containers: [{ name: "mysql", image: runningImage }] } };
+  const set = { apiVersion: "apps/v1", kind: "StatefulSet", metadata, spec: { template } };
   if (runningImage !== undefined) kube.put(set);
-  const cluster = buildSampleCluster(
-    spec,
-    annotation === undefined ? {} : { annotations: { [NOTE]: annotation } },
-  );
+  const cluster = buildSampleCluster(spec, annotation ? { annotations: { [NOTE]: annotation } } : {});
   kube.put(cluster);
-  const dependencies = await withPinnedMysqlImage(
-    { kube, settings } as unknown as ReconcileDependencies,
-    cluster,
-  );
+  const common = { kube, settings } as unknown as ReconcileDependencies;
+  const dependencies = await withPinnedMysqlImage(common, cluster);
   const noted = await pinMysqlImageRepository(dependencies, cluster);
   return [dependencies.settings.images.engine, noted.metadata.annotations?.[NOTE]];
 }

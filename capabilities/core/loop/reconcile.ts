@@ -109,10 +109,10 @@ async function reconcileAcceptedCluster(
   files: LoadedFileOptions,
 ): Promise<ReconcileResult | undefined> {
   const { kube, now, reconcilers } = dependencies;
-  const byName = await readClusterSecrets(kube, stored).catch((error: unknown) =>
+  const secrets = await readClusterSecrets(kube, stored).catch((error: unknown) =>
     failUnobservedCluster(dependencies, stored, [error]),
   );
-  const identity = await ensureClusterIdentity(kube, stored, byName);
+  const identity = await ensureClusterIdentity(kube, stored, secrets);
   const requested = withFileOptions(toDefaultedCluster(identity.cluster), files);
   const { cluster, settings } = holdUncheckedUpgrade(requested, dependencies.settings);
   await recordKubeEvents(dependencies, cluster, buildIdentityEvents(cluster, identity), now());
@@ -122,19 +122,15 @@ async function reconcileAcceptedCluster(
     ...ids,
     isNew: isNewCluster(identity),
     initialised,
-    secrets: byName,
+    secrets,
   });
   const { observed, errors } = ran;
   // Without the instances' state, the rest of the status would be misleading.
   if (!observed.instances) return failUnobservedCluster(dependencies, cluster, errors);
   const members = observed.instances.flatMap(({ member }) => (member ? [member] : []));
   const recovered = findRecoveredIdentity(identity, members);
-  if (recovered)
-    return adoptRecoveredIdentity(dependencies, cluster, {
-      identity,
-      recovered,
-      restore: observed.inPlaceRestore?.name,
-    });
+  const restore = observed.inPlaceRestore?.name;
+  if (recovered) return adoptRecoveredIdentity(dependencies, cluster, { identity, recovered, restore });
   const known = { ...ids, initialised: initialised || hasPrimary(observed, ids) };
   await persistIdentity(kube, cluster, known);
   // During an in-place restore, one member already has the next cluster ID.
@@ -154,15 +150,9 @@ async function reconcileAcceptedCluster(
   const status = buildClusterStatus(reconcilers, before, { ...facts, settings, now: now() });
   await writeClusterStatus(dependencies, cluster, { status, observed });
   await observed.operation?.finishOperation?.();
-  if (errors.length > 0) throw new AggregateError(errors, joinErrorMessages(errors));
-  return buildRequeueResult(computeRequeueDelayMs(reconcilers, status, observed), ran.isSwitchingOver);
-}
-
-function buildRequeueResult(
-  requeueAfterMs: number | undefined,
-  isHandingOver: boolean,
-): ReconcileResult | undefined {
-  if (isHandingOver) return { requeueAfterMs: SWITCHOVER_PAUSE_MS, isStrictDelay: true };
+  if (errors.length > 0) throw new AggregateError(errors, errors.map(getErrorMessage).join("; "));
+  const requeueAfterMs = computeRequeueDelayMs(reconcilers, status, observed);
+  if (ran.isSwitchingOver) return { requeueAfterMs: SWITCHOVER_PAUSE_MS, isStrictDelay: true };
   return requeueAfterMs === undefined ? undefined : { requeueAfterMs };
 }
 
@@ -173,6 +163,7 @@ async function runGuardedReconcilers(
   known: ClusterIdentity & Pick<ReconcileContext, "secrets" | "isNew">,
 ): Promise<Awaited<ReturnType<typeof runReconcilers>> & { readonly isSwitchingOver: boolean }> {
   const { namespace, name } = cluster.metadata;
+  const { reconcilers, metricsRecorder } = dependencies;
   let instances: readonly string[] | undefined;
   // Until the instances have been observed, every name is treated as an instance's.
   const disruption = new DisruptionGuard((one) => instances?.includes(one) ?? true);
@@ -185,17 +176,14 @@ async function runGuardedReconcilers(
     now: dependencies.now(),
   };
   const result = await runReconcilers(
-    dependencies.reconcilers,
+    reconcilers,
     { ...own, ...known, cluster, name, namespace },
     {
-      ...(dependencies.metricsRecorder && { metricsRecorder: dependencies.metricsRecorder }),
+      ...(metricsRecorder && { metricsRecorder }),
       onObserved: (observed) => void (instances = observed.instances?.map((one) => one.name)),
     },
   );
-  dependencies.metricsRecorder?.recordUnreachableAgents(
-    `${namespace}/${name}`,
-    countUnresponsiveAgents(result.observed),
-  );
+  metricsRecorder?.recordUnreachableAgents(`${namespace}/${name}`, countUnresponsiveAgents(result.observed));
   return { ...result, isSwitchingOver: disruption.isSwitchingOver };
 }
 
@@ -225,11 +213,7 @@ async function adoptRecoveredIdentity(
     identity,
     recovered,
     restore,
-  }: {
-    readonly identity: ClusterIdentity;
-    readonly recovered: ClusterIdentity;
-    readonly restore: string | undefined;
-  },
+  }: { identity: ClusterIdentity; recovered: ClusterIdentity; restore?: string },
 ): Promise<ReconcileResult> {
   await persistIdentity(kube, cluster, recovered);
   if (restore !== undefined) return { requeueAfterMs: REQUEUE_SOON_MS }; // A restore emits its own events.
@@ -282,8 +266,4 @@ function buildCreatedEvent(
       ? ""
       : ` No volumes of the previous cluster ${former} remain, so only its passwords are reused.`;
   return { reason: "Created", message: `Creating cluster ${summary}${passwordNote}` };
-}
-
-function joinErrorMessages(failed: readonly unknown[]): string {
-  return failed.map(getErrorMessage).join("; ");
 }

@@ -8,7 +8,6 @@ import { appendNameConflicts, type ObservedClusterState } from "../reconciler/ob
 import { getErrorMessage } from "../../../utils/errorMessage";
 import type { ReconcileMetricsRecorder } from "../metrics/metrics";
 
-/** Wraps an error with the name of the reconciler that threw it. */
 export class ReconcilerError extends Error {
   constructor(
     readonly reconciler: string,
@@ -68,7 +67,6 @@ export async function runReconcilers(
   return { observed, errors };
 }
 
-/** Wraps any error in a ReconcilerError. */
 export async function runReconciler(
   { name, reconcile }: Reconciler,
   context: ReconcileContext,

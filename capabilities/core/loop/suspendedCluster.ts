@@ -72,7 +72,7 @@ export async function handlePausedCluster(
 export async function handleRejectedSpec(
   dependencies: ReconcileDependencies,
   cluster: DefaultedCluster,
-  refused: string,
+  message: string,
 ): Promise<ReconcileResult | undefined> {
   const term = cluster.status?.term ?? 0;
   const status: ClusterStatus = {
@@ -80,16 +80,13 @@ export async function handleRejectedSpec(
     phase: term >= 1 ? cluster.status?.phase : "Failed",
     conditions: refreshConditions(dependencies, cluster, ["Ready", "Stalled"], {
       reason: "Refused",
-      message: refused,
+      message,
     }),
     observedGeneration: cluster.metadata.generation,
   };
   await writeClusterStatus(dependencies, cluster, { status, observed: {} });
-  return leaveRunning(
-    dependencies,
-    cluster,
-    `the invalid spec of cluster ${cluster.metadata.name} to be corrected`,
-  );
+  const waitsFor = `the invalid spec of cluster ${cluster.metadata.name} to be corrected`;
+  return leaveRunning(dependencies, cluster, waitsFor);
 }
 
 async function leaveRunning(
@@ -160,15 +157,12 @@ async function runEssentialReconcilers(
   if (term === 0) return undefined;
   const secrets = await readClusterSecrets(dependencies.kube, cluster);
   const disruption = new DisruptionGuard();
-  const own = {
+  const context = {
+    ...dependencies,
     ...withDisruptionGuard(dependencies, disruption),
     disruption,
     secrets,
     now: dependencies.now(),
-  };
-  const context = {
-    ...dependencies,
-    ...own,
     clusterId,
     formerClusterIds,
     initialised: true,
@@ -185,8 +179,6 @@ async function runEssentialReconcilers(
     observed = { ...observed, ...(await found.catch((error: unknown) => void failed.push(error))) };
   }
   if (failed.length > 0) throw new AggregateError(failed, failed.map(getErrorMessage).join("; "));
-  const waits = running.flatMap(
-    (reconciler) => reconciler.requeueAfterMs?.(cluster.status ?? {}, observed) ?? [],
-  );
+  const waits = running.flatMap((one) => one.requeueAfterMs?.(cluster.status ?? {}, observed) ?? []);
   return waits.length === 0 ? undefined : Math.min(...waits);
 }

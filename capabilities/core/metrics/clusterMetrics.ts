@@ -60,11 +60,8 @@ export function registerClusterMetrics(
         this.reset();
         for (const cluster of cachedClusters()) {
           const value = read(cluster);
-          if (value !== undefined)
-            this.set(
-              { namespace: cluster.metadata.namespace, cluster: cluster.metadata.name },
-              Number(value),
-            );
+          const { namespace, name } = cluster.metadata;
+          if (value !== undefined) this.set({ namespace, cluster: name }, Number(value));
         }
       },
     });

@@ -29,10 +29,7 @@ export interface ControllerMetrics extends ReconcileMetricsRecorder {
   readonly runs: Counter<"result">;
   readonly runSeconds: Histogram;
   readonly retries: Counter;
-  /**
-   * The time of the last successful resync. An old value indicates a controller that is running but not
-   * working.
-   */
+  /** The last successful resync. An old value indicates a controller that is running but not working. */
   readonly lastResync: TimestampGauge;
   readonly clusters: Gauge<"phase">;
   readonly recordApiRequest: (call: KubeRequestSample) => void;
@@ -47,7 +44,6 @@ interface TimestampGauge {
 
 const DURATION_BUCKETS_SECONDS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 15];
 
-/** Creates the metrics in a new registry. */
 export function createControllerMetrics(sources: ControllerMetricSources): ControllerMetrics {
   const registry = new Registry();
   const registers = [registry];
@@ -194,18 +190,12 @@ function registerConditionMetrics(
     registers,
     collect() {
       this.reset();
-      for (const { metadata, status } of cachedClusters())
+      for (const { metadata, status } of cachedClusters()) {
+        const labels = { namespace: metadata.namespace, cluster: metadata.name };
         for (const one of (status?.conditions ?? []) as readonly StatusCondition[])
           if (isConditionAbnormal(one) && one.status !== "Unknown")
-            this.set(
-              {
-                namespace: metadata.namespace,
-                cluster: metadata.name,
-                condition: one.type,
-                reason: one.reason,
-              },
-              1,
-            );
+            this.set({ ...labels, condition: one.type, reason: one.reason }, 1);
+      }
     },
   });
 }
@@ -351,8 +341,6 @@ function createApiMetrics(registers: Registry[]): (call: KubeRequestSample) => v
 
 export interface ReconcileMetricsRecorder {
   recordReconciler(name: string, seconds: number, failed: boolean): void;
-  /**
-   * Records the number of unresponsive agents in running pods. Pass undefined once the cluster is deleted.
-   */
+  /** Counts unresponsive agents in running pods. Pass undefined once the cluster is deleted. */
   recordUnreachableAgents(cluster: string, unreachable: number | undefined): void;
 }

@@ -23,7 +23,6 @@ function fakeTimers(
   };
 }
 
-/** Flushes pending promises. */
 const settle = () => new Promise<void>((resolve) => setImmediate(resolve));
 
 interface Run {

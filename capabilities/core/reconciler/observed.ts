@@ -235,7 +235,6 @@ export interface ObservedSourceCluster {
   readonly isLinkStarting?: boolean;
 }
 
-/** The desired and actual state of one volume. */
 export interface VolumeState {
   /** The name of the claim. */
   readonly name: string;

@@ -65,7 +65,6 @@ export type UnsupportedSnapshotStorage = NonNullable<
   NonNullable<NonNullable<MySQLCluster["status"]>["backup"]>["noSnapshots"]
 >;
 
-/** What the deletion of the cluster waits for. */
 export interface FinalBackupWait {
   readonly message: string;
   /** Whether the wait is unlikely to end soon without intervention. */

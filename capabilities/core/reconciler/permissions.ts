@@ -1,4 +1,3 @@
-/** The permissions on MySQLClusters that every reconcile needs. */
 import { MYSQLCLUSTER_KIND } from "../../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";
 import type { RbacPermission } from "../../../api/kinds/permissions";

@@ -41,11 +41,8 @@ export async function rememberRequest(
   // The caller's copy may have defaults that the API server does not apply, which would change the key.
   const stored = await kube.get<ClusterRecordResource>(toObjectRef(request));
   const history = await kube.get<RequestHistory & KubeObject>(ref);
-  const data = buildHistoryPatch(
-    history,
-    stored && stored.metadata.uid === request.metadata.uid ? stored : request,
-    record,
-  );
+  const original = stored && stored.metadata.uid === request.metadata.uid ? stored : request;
+  const data = buildHistoryPatch(history, original, record);
   // It has no owner, because it must survive a prune that includes the cluster.
   const labels = { [LABEL.managedBy]: MANAGER_NAME };
   const metadata = { name, namespace, labels, annotations: NO_PRUNE_ANNOTATIONS };
@@ -60,10 +57,8 @@ export async function recallRequest<R extends ClusterRecordResource>(
 ): Promise<R> {
   if (request.status?.phase !== undefined || !runsOnlyOnce(request) || readRecordAnnotation(request))
     return request;
-  const earlier = findEarlierRun(
-    await kube.get<RequestHistory & KubeObject>(getHistoryRef(request)),
-    request,
-  );
+  const history = await kube.get<RequestHistory & KubeObject>(getHistoryRef(request));
+  const earlier = findEarlierRun(history, request);
   if (!earlier) return request;
   await rememberRequest(kube, request, earlier); // It is still in Git, so it must be evicted last.
   const annotations = { [ANNOTATION.record]: JSON.stringify(earlier) };

@@ -26,7 +26,6 @@ import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { decideReturnedRecordStatus, ensureRecordAnnotation } from "./recreated";
 import { recallRequest } from "./requestHistory";
 
-/** Access to one cluster's records of one kind. */
 export interface ClusterRecordStore<R extends ClusterRecordResource> {
   readonly kube: KubeClient;
   readonly log?: ControllerLogger;

@@ -25,9 +25,7 @@ export function checkControllerReadiness(
 }
 
 export interface LivenessLimits {
-  /**
-   * An idle watch reconnects after 90 s (client.ts), so twice that time without activity indicates a fault.
-   */
+  /** An idle watch reconnects after 90 s (client.ts), so twice that time without activity is a fault. */
   readonly maxWatchIdleMs: number;
   /** Resyncs run every 30 s. The default allows ten to hang, or to fail without an external cause. */
   readonly maxResyncAgeMs: number;
@@ -90,12 +88,8 @@ export function checkPeprStoreLoaded({
   return [`Pepr has not read its store for ${formatSeconds(listeningForMs)}`];
 }
 
-export function listAdmissionProblems({
-  status,
-  certificate,
-  draining,
-  now,
-}: AdmissionHealthState): ProbeFailures {
+export function listAdmissionProblems(state: AdmissionHealthState): ProbeFailures {
+  const { status, certificate, draining, now } = state;
   if (draining) return ["shutting down"];
   if (status === undefined) return ["the webhook port is not responding"];
   const expiry = parseCertificateExpiry(certificate);

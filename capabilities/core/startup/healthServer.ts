@@ -36,7 +36,6 @@ export class HealthServer {
     this.checks.push({ path: "/readyz", check });
   }
 
-  /** Returns the body of /metrics. */
   metrics(): Promise<string> {
     return Registry.merge(this.registries).metrics();
   }

@@ -132,11 +132,8 @@ export class WebhookCertificateRenewer {
         "failed to check or renew the webhook certificate",
       );
     }
-    if (!this.stopped)
-      this.timer = setTimeout(
-        () => void this.checkAndReschedule(),
-        isUpToDate ? CHECK_INTERVAL_MS : RETRY_MS,
-      );
+    const delayMs = isUpToDate ? CHECK_INTERVAL_MS : RETRY_MS;
+    if (!this.stopped) this.timer = setTimeout(() => void this.checkAndReschedule(), delayMs);
   }
 
   private async renew(
@@ -162,12 +159,8 @@ export class WebhookCertificateRenewer {
     const clientConfig = { caBundle: Buffer.from(bundle).toString("base64") };
     for (const { apiVersion, kind, webhooks = [] } of configurations) {
       const entries = webhooks.map(({ name }) => ({ name, clientConfig }));
-      await this.dependencies.kube.apply<KubeObject>({
-        apiVersion,
-        kind,
-        metadata: { name: PEPR_MODULE_NAME },
-        webhooks: entries,
-      } as KubeObject);
+      const configuration = { apiVersion, kind, metadata: { name: PEPR_MODULE_NAME }, webhooks: entries };
+      await this.dependencies.kube.apply<KubeObject>(configuration);
     }
   }
 }
@@ -178,11 +171,8 @@ export async function createWebhookCertificate(
   hosts: readonly string[] = [WEBHOOK_SERVICE_HOST],
 ): Promise<{ readonly leaf: CertificateKeyPair; readonly authority: string }> {
   const { notBefore, notAfter } = computeValidityFromDays(WEBHOOK_CERTIFICATE_DAYS, now);
-  const authority = await createCertificateAuthority(
-    `porpoise webhooks ${now.toISOString()}`,
-    notBefore,
-    notAfter,
-  );
+  const name = `porpoise webhooks ${now.toISOString()}`;
+  const authority = await createCertificateAuthority(name, notBefore, notAfter);
   const leaf = await issueCertificate(authority, {
     commonName: PEPR_MODULE_NAME,
     dnsNames: hosts.filter((host) => isIP(host) === 0),

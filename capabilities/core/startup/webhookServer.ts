@@ -12,7 +12,6 @@ import type { Server, ServerOptions } from "node:https";
 import { createSecureContext } from "node:tls";
 import { getErrorMessage } from "../../../utils/errorMessage";
 
-/** The files of the mounted Secret. */
 export interface TlsFilePaths {
   readonly certificate: string;
   readonly key: string;
@@ -49,7 +48,6 @@ export const CERTIFICATE_POLL_MS = 5_000;
 /** No request outlasts the webhook timeout of 10 s. */
 const MAX_REQUEST_MS = 10_000;
 
-/** The server state that the health checks read. */
 export interface WebhookServerHandle {
   readonly server: Server;
   /** Returns the current serving certificate, as PEM. */

@@ -91,10 +91,8 @@ function buildReadyCondition(
   if (fault) return { ...fault, type: "Ready", status: fault.status === "Unknown" ? "Unknown" : "False" };
   if (isAwaitingInitialAccounts(cluster, members))
     return falseCondition("Ready", "Creating", "Creating the MySQL accounts for the cluster's Secrets.");
-  return trueCondition(
-    "Ready",
-    `${members.ready.length} of ${formatCount(members.all.length, "instance is", "instances are")} ready.`,
-  );
+  const instances = formatCount(members.all.length, "instance is", "instances are");
+  return trueCondition("Ready", `${members.ready.length} of ${instances} ready.`);
 }
 
 function addTransitionTime(
@@ -118,12 +116,8 @@ function buildReconcilingCondition(facts: ClusterStatusContext): ConditionFindin
   });
   const stops = buildStoppingCondition(facts);
   if (stops) return stops;
-  const { bootstrapProgress } = observed;
-  if (bootstrapProgress)
-    return busy(
-      bootstrapProgress.isFromScripts === true ? "Creating" : "Restoring",
-      bootstrapProgress.message,
-    );
+  const progress = observed.bootstrapProgress;
+  if (progress) return busy(progress.isFromScripts === true ? "Creating" : "Restoring", progress.message);
   if (!initialised || isAwaitingInitialAccounts(cluster, members))
     return busy("Creating", describeInstanceStates(members.all));
   if (isClusterStarting(cluster, members)) return busy("Updating", describeClusterStart(members));
@@ -156,16 +150,11 @@ function buildStalledCondition(
 ): ConditionFinding {
   const { blocker, cluster } = facts;
   const found = blocker ? stalledCondition(blocker.reason, blocker.message) : obstacle;
-  if (!isDeletionBlocked(cluster))
-    return (
-      found ??
-      falseCondition(
-        "Stalled",
-        HEALTHY_REASON,
-        [facts.apiErrors, describeLongWaits(all, facts)].filter(Boolean).join(" ") ||
-          "Nothing is blocking progress.",
-      )
-    );
+  if (!isDeletionBlocked(cluster)) {
+    if (found) return found;
+    const waits = [facts.apiErrors, describeLongWaits(all, facts)].filter(Boolean).join(" ");
+    return falseCondition("Stalled", HEALTHY_REASON, waits || "Nothing is blocking progress.");
+  }
   const text = describeBlockedDeletion(cluster);
   if (!found) return stalledCondition("Protected", text);
   return stalledCondition(found.reason, `${found.message.slice(0, 3_999 - text.length)} ${text}`);

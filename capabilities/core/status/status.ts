@@ -32,9 +32,7 @@ export interface ClusterStatusInput extends Omit<ClusterStatusContext, "cluster"
   readonly apiRejection?: PersistentApiRejection;
 }
 
-/**
- * Values that are currently unknown, such as the version or the last failover, keep their previous values.
- */
+/** Unknown values, such as the version or the last failover, keep their previous values. */
 export function buildClusterStatus(
   reconcilers: readonly Reconciler[],
   cluster: DefaultedCluster,
@@ -63,9 +61,8 @@ export function buildClusterStatus(
 /** `backup` is merged field by field, because both the backup and archive reconcilers contribute to it. */
 function mergeStatusParts(parts: readonly (Partial<ClusterStatus> | undefined)[]): Partial<ClusterStatus> {
   const { backup: _each, ...all } = Object.assign({}, ...parts) as Partial<ClusterStatus>;
-  const backup = Object.assign({}, ...parts.map((part) => part?.backup)) as NonNullable<
-    ClusterStatus["backup"]
-  >;
+  const backups = parts.map((part) => part?.backup);
+  const backup = Object.assign({}, ...backups) as NonNullable<ClusterStatus["backup"]>;
   return { ...all, ...(Object.keys(backup).length > 0 && { backup }) };
 }
 
@@ -81,9 +78,7 @@ function withBlocker(original: ClusterStatusInput, clusterName: string): Cluster
   return { blocker: { reason: first.reason, message }, ...original };
 }
 
-/**
- * Checks whether the blocker prevents the voters from being created, instead of affecting only other objects.
- */
+/** A blocker may instead affect only other objects, and leave the voters to be created. */
 function areVotersBlocked({ observed, apiRejection }: ClusterStatusInput): boolean {
   const voters = (observed.instances ?? []).filter(({ isInSpec, kind }) => isInSpec && kind !== "learner");
   return (
@@ -122,12 +117,9 @@ function getPhaseWithPrimary(
   return refusesWrites === true || follows ? "ReadOnly" : "Ready";
 }
 
-function getBootstrapPhase({
-  failure,
-  isFromScripts = false,
-}: ObservedClusterState["bootstrapProgress"]): ClusterPhase {
-  if (failure !== undefined) return "Failed";
-  return isFromScripts ? "Creating" : "Restoring";
+function getBootstrapPhase(progress: ObservedClusterState["bootstrapProgress"]): ClusterPhase {
+  if (progress.failure !== undefined) return "Failed";
+  return progress.isFromScripts ? "Creating" : "Restoring";
 }
 
 const isDown = ({ stop }: Partial<ObservedClusterState>): boolean =>

@@ -1,4 +1,3 @@
-/** The dashboard for the controller and the admission webhooks. */
 import type { DashboardDefinition } from "./panel";
 
 export const CONTROLLER_DASHBOARD: DashboardDefinition = {

@@ -39,7 +39,6 @@ type CommonSidecarKeys = "clusterId" | "hosts" | "healthPort" | "mysqlPort" | "l
 export interface ProxyKind {
   /** Returns the proxy's configuration files, keyed by the pod annotation that carries each. */
   buildConfigFiles(input: ProxyDeploymentInput): Readonly<Record<string, string>>;
-  /** Returns the sidecar settings that are specific to this proxy type. */
   buildSidecarSettings(
     input: ProxyDeploymentInput,
   ): Omit<HaproxySidecarConfig, CommonSidecarKeys> | Omit<ProxysqlSidecarConfig, CommonSidecarKeys>;
@@ -48,7 +47,6 @@ export interface ProxyKind {
     input: ProxyDeploymentInput,
     images: InstallationImages,
   ): readonly [ThirdPartyContainerDefinition, ...ThirdPartyContainerDefinition[]];
-  /** Additional volume mounts for the sidecar. */
   readonly sidecarMounts?: readonly V1VolumeMount[];
   /** Returns the configuration error in the containers' termination messages, if there is one. */
   findConfigError(readOutput: (container: string) => string, proxy: ProxySpec): string | undefined;

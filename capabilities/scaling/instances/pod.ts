@@ -84,10 +84,8 @@ export function computePodRevision({
   cluster,
   settings,
 }: Pick<MemberPodInput, "cluster" | "settings">): string {
-  const text = serializePodTemplateFields(
-    cluster.spec,
-    resolveComponentImage("engine", cluster.spec, settings.images),
-  );
+  const image = resolveComponentImage("engine", cluster.spec, settings.images);
+  const text = serializePodTemplateFields(cluster.spec, image);
   return createHash("sha256").update(text).digest("hex").slice(0, 10);
 }
 
@@ -236,10 +234,7 @@ function buildEnvironment({ cluster, member }: MemberPodInput): V1EnvVar[] {
   ];
 }
 
-/**
- * Slightly shorter than the grace period, so that the supervisor stops everything before the kubelet kills
- * it.
- */
+/** Slightly below the grace period, so that the supervisor stops everything before the kubelet kills it. */
 const shutdownLimitMs = (graceSeconds: number): number =>
   1_000 * graceSeconds - Math.min(5_000, 200 * graceSeconds);
 

@@ -83,10 +83,8 @@ export async function reconcileInstances(context: ReconcileContext): Promise<Par
     ),
   );
   const existing = new Map(sets.map((set) => [set.metadata.name, set]));
-  const { added, removed } = diffMembers(
-    sets.map((set) => inferMemberFromStatefulSet(name, set)),
-    declared,
-  );
+  const existingMembers = sets.map((set) => inferMemberFromStatefulSet(name, set));
+  const { added, removed } = diffMembers(existingMembers, declared);
   const { built, pending } = buildStatefulSets(context, declared, { existing, pods });
   built.filter((set) => added.has(set.metadata.name)).forEach((set) => applier.forget(set));
   const hasDeletedVoterVolume = declared.some(({ name, kind }) => kind !== "learner" && deleted.has(name));
@@ -103,14 +101,10 @@ export async function reconcileInstances(context: ReconcileContext): Promise<Par
   }
   const applied = await applyAll(context, objects);
   const { foreignObjects } = applied;
-  await clearTemplateHolds(
-    context,
-    sets.filter(({ metadata }) => !pending.has(metadata.name)),
-  );
-  await startDepartingMembers(
-    context,
-    removed.flatMap((member) => existing.get(member.name) ?? []),
-  );
+  const notPending = sets.filter(({ metadata }) => !pending.has(metadata.name));
+  await clearTemplateHolds(context, notPending);
+  const departing = removed.flatMap((member) => existing.get(member.name) ?? []);
+  await startDepartingMembers(context, departing);
   const podless = declared
     .flatMap((member) => (findMemberPod(member.name, pods) ? [] : (existing.get(member.name) ?? [])))
     .filter(({ spec }) => spec?.replicas !== 0);
@@ -302,13 +296,7 @@ function buildSupportingObjects(
   ];
 }
 
-function pickIdentity({
-  name,
-  kind,
-  group,
-}: PlanMemberState): Pick<ObservedInstance, "name" | "kind" | "group"> {
-  return { name, kind, group };
-}
+const pickIdentity = ({ name, kind, group }: PlanMemberState) => ({ name, kind, group });
 
 /**
  * Checks whether the pod belongs to a StatefulSet that a scale-in removed, and its volume is being deleted.
@@ -355,12 +343,13 @@ function observeInstance(
   const revision = computePodRevision(input);
   const options = member.kind === "witness" ? {} : { options: input.options };
   const isRevisionObserved = blockedBy === undefined && isStatefulSetUpToDate(existing, revision);
+  const pod = findMemberPod(member.name, pods);
   const restart = volumeDeleted
     ? {
         reason: `volume ${resourceNames.dataVolume(member.name)} was deleted and must be replaced`,
         force: false,
       }
-    : findKubectlRestartRequest(existing, findMemberPod(member.name, pods));
+    : findKubectlRestartRequest(existing, pod);
   const target = {
     revision,
     image: resolveComponentImage("engine", input.cluster.spec, context.settings.images),
@@ -381,10 +370,7 @@ function observeInstance(
     isInSpec: true,
     storedStatefulSet: existing,
     target,
-    ...observeInstanceResize(
-      { ...found, target },
-      { input, existing, pod: findMemberPod(member.name, pods) },
-    ),
+    ...observeInstanceResize({ ...found, target }, { input, existing, pod }),
     ...(podRejection && { podRejection }),
     ...(volumeDeleted && { volumeDeleted }),
     ...(holdsEmptyDirData(context, found.pod) && { usesEmptyDir: true as const }),

@@ -9,10 +9,10 @@ const GIB = 2 ** 30;
 const sized = (memory: string) => ({ requests: { memory: "1Gi" }, limits: { memory } });
 const resizeStartedAt = (since: string) => ({ pod: "uid", made: {}, revision: "new", since });
 const justStarted = resizeStartedAt("2026-11-21T12:09:50Z");
-const [more, less] = [
-  { actual: sized("2Gi"), desired: sized("4Gi") },
-  { actual: sized("4Gi"), desired: sized("2Gi") },
-];
+const more = { actual: sized("2Gi"), desired: sized("4Gi") };
+const less = { actual: sized("4Gi"), desired: sized("2Gi") };
+const requested = { ...more, record: justStarted, isRequested: true };
+const overdue = { ...requested, record: resizeStartedAt("2026-11-21T12:07:00Z") };
 
 interface Case {
   readonly name: string;
@@ -81,37 +81,22 @@ test.each<Case>([
   },
   {
     name: "waits for a deferred resize",
-    pendingResize: {
-      ...more,
-      record: justStarted,
-      isRequested: true,
-      condition: { reason: "Deferred", message: "no room" },
-    },
+    pendingResize: { ...requested, condition: { reason: "Deferred", message: "no room" } },
     step: { do: "wait", waitsFor: "the node to resize the pod (Deferred: no room)" },
   },
   {
     name: "gives up on a deferred resize after 2 minutes",
-    pendingResize: {
-      ...more,
-      record: resizeStartedAt("2026-11-21T12:07:00Z"),
-      isRequested: true,
-      condition: { reason: "Deferred", message: "no room" },
-    },
+    pendingResize: { ...overdue, condition: { reason: "Deferred", message: "no room" } },
     step: { do: "giveUp", reason: "the node did not resize the pod within 2 minutes (Deferred: no room)" },
   },
   {
     name: "gives up after 2 minutes when the node reports nothing",
-    pendingResize: { ...more, record: resizeStartedAt("2026-11-21T12:07:00Z"), isRequested: true },
+    pendingResize: overdue,
     step: { do: "giveUp", reason: "the node did not resize the pod within 2 minutes" },
   },
   {
     name: "gives up immediately on an infeasible resize",
-    pendingResize: {
-      ...more,
-      record: justStarted,
-      isRequested: true,
-      condition: { reason: "Infeasible", message: "too large" },
-    },
+    pendingResize: { ...requested, condition: { reason: "Infeasible", message: "too large" } },
     step: { do: "giveUp", reason: "the node cannot resize the pod in place (Infeasible: too large)" },
   },
 ])("$name", ({ pendingResize, memberStatus = {}, step }) => {

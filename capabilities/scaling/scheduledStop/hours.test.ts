@@ -77,16 +77,8 @@ test.each<[what: string, input: Partial<OperatingHoursInput>, step: OperatingHou
     },
   ],
 ])("the schedule %s", (_, input, step) => {
-  expect(
-    decideOperatingHoursAction({
-      hours,
-      recordedState: undefined,
-      isStopped: false,
-      blockingActivity: undefined,
-      now: noon,
-      ...input,
-    }),
-  ).toEqual(step);
+  const defaults = { hours, recordedState: undefined, isStopped: false, blockingActivity: undefined };
+  expect(decideOperatingHoursAction({ ...defaults, now: noon, ...input })).toEqual(step);
 });
 
 test("stops a cluster in the evening once it is healthy, and starts it in the morning", async () => {

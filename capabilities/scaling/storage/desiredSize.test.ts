@@ -18,15 +18,9 @@ interface Case {
   readonly dataGib?: number;
 }
 
-function volume({
-  capacityGib,
-  requestedGib = capacityGib,
-  usedGib,
-  fileSystemGib = 0.99 * capacityGib,
-  grownFromGib,
-  ...more
-}: Case): ObservedVolume {
-  const { dataGib: _, ...trouble } = more;
+function volume(given: Case): ObservedVolume {
+  const { capacityGib, requestedGib = capacityGib, usedGib, grownFromGib, dataGib: _, ...more } = given;
+  const { fileSystemGib = 0.99 * capacityGib, ...trouble } = more;
   return {
     name: "data-shop-0-0",
     instance: "shop-0",

@@ -10,7 +10,6 @@ import { isVolumeOnSharedDisk, getUsedDiskBytes, type ObservedVolume } from "./v
 const MI = 1024 ** 2;
 const GI = 1024 ** 3;
 
-/** The parts of spec.storage that determine a volume's size. */
 export interface VolumeSizePolicy {
   readonly sizeBytes: number;
   /** Absent if autoGrow is disabled. */
@@ -77,7 +76,6 @@ export function planVolumeSize(
 const describeRejection = ({ requestedBytes, expansionRejection = "" }: ObservedVolume): string =>
   `a size that the storage driver accepts. It rejected ${formatQuantity(requestedBytes)}: ${expansionRejection}`;
 
-/** Returns what a requested expansion is waiting for. */
 function describeExpansionWait({
   expansionError,
   waitsForNode,

@@ -125,14 +125,8 @@ function getEmptyDirMedium({
  * system is larger than the claim, and other data can fill it. A claim that was not read may instead have
  * been expanded manually, so without the data size only a much larger file system counts as shared.
  */
-function isOnSharedDisk({
-  percent,
-  totalBytes,
-  instanceBytes,
-  claimBytes,
-  state,
-  emptyDirMedium,
-}: VolumeUsage): boolean {
+function isOnSharedDisk(volume: VolumeUsage): boolean {
+  const { percent, totalBytes, instanceBytes, claimBytes, state, emptyDirMedium } = volume;
   if (emptyDirMedium !== undefined) return emptyDirMedium === "disk";
   if (state !== undefined) return state.isNodeDirectory === true;
   if (totalBytes < 1.2 * claimBytes) return false;
@@ -169,15 +163,8 @@ const describePreRestoreData = ({ name, preRestoreBytes }: VolumeUsage): string[
         ` ${name} holds ${formatQuantity(preRestoreBytes)} of pre-restore data. Set spec.conclude on the MySQLRestore to free space.`,
       ];
 
-function describeSharedDisk({
-  name,
-  node,
-  percent,
-  totalBytes,
-  instanceBytes,
-  claimBytes,
-  emptyDirMedium,
-}: VolumeUsage): string {
+function describeSharedDisk(volume: VolumeUsage): string {
+  const { name, node, percent, totalBytes, instanceBytes, claimBytes, emptyDirMedium } = volume;
   const disk = `a shared ${formatQuantity(totalBytes)} disk that is ${percent}% full`;
   const usage = instanceBytes === undefined ? undefined : ` (${name} uses ${formatQuantity(instanceBytes)})`;
   const remedy = `Free up space on ${node === undefined ? "that disk" : `node ${node}`}`;

@@ -64,10 +64,7 @@ export interface VolumeMoveInput {
   readonly blockingActivity?: string;
 }
 
-/**
- * Returns what to wait for before the instance's claim can be deleted, or undefined if that is safe now.
- * Pure.
- */
+/** Returns what to wait for, or undefined if the instance's claim can safely be deleted now. Pure. */
 export function findVolumeMoveBlocker(
   instance: ObservedInstance,
   { members, inPlaceRestore, blockingActivity }: VolumeMoveInput,
@@ -136,12 +133,7 @@ export async function replaceNextVolume(
   if (window !== undefined)
     return volumes.map((one) => (isMoving(one) ? { ...one, waitsFor: window, awaitsWindow: true } : one));
   const blockingActivity = describeDisruptionWait(disruption);
-  const { inPlaceRestore } = observed;
-  const situation = {
-    members,
-    ...(inPlaceRestore && { inPlaceRestore }),
-    ...(blockingActivity !== undefined && { blockingActivity }),
-  };
+  const situation = { members, inPlaceRestore: observed.inPlaceRestore, blockingActivity };
   const next = moving.get(first.name);
   const blocker = findVolumeMoveBlocker(first, situation);
   const wait = blocker === undefined ? await deleteClaim(context, first, next) : { waitsFor: blocker };

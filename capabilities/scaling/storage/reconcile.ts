@@ -5,7 +5,7 @@
 import { ANNOTATION } from "../../../api/kinds/labels";
 import { WITNESS_GROUP } from "../../../api/kinds/members";
 import { canonicaliseQuantity, parseQuantity } from "../../../api/kinds/quantity";
-import { hasWaiver as isWaived } from "../../../api/kinds/waivers";
+import { hasWaiver } from "../../../api/kinds/waivers";
 import { findPersistentApiRejection } from "../../../lib/kube/errors";
 import { isStopRequested, resolveClusterForMember, type DefaultedCluster } from "../../core/cluster/cluster";
 import type { ResourceQuota } from "../../core/cluster/volumes/resourceQuota";
@@ -29,18 +29,14 @@ export async function reconcileStorage(context: ReconcileContext): Promise<Parti
   const isSuspended = context.observed.instances === undefined;
   const { sizePlans: all, replacedVolumes } = await observeVolumes(context);
   const plans = all.map((plan) => (isSuspended && !plan.isUrgent ? { ...plan, isDue: false } : plan));
-  await triggerFileSystemResizes(
-    context,
-    plans.map(({ volume }) => volume),
-  );
+  const observedVolumes = plans.map(({ volume }) => volume);
+  await triggerFileSystemResizes(context, observedVolumes);
   const isDue = plans.some((plan) => plan.isDue);
   const ordered = isDue ? applyVolumeExpansionLimits(plans, await readExpansionLimits(context)) : plans;
   const failed: unknown[] = [];
   const volumes: VolumeState[] = [];
   for (const plan of ordered) {
-    const outcome = plan.isDue
-      ? await requestExpansion(context, plan).catch((error: unknown) => classifyError(error))
-      : {};
+    const outcome = plan.isDue ? await requestExpansion(context, plan).catch(classifyError) : {};
     if (outcome.error !== undefined) failed.push(outcome.error);
     volumes.push(toVolumeState({ ...plan, ...outcome.wait }));
   }
@@ -53,10 +49,7 @@ export async function reconcileStorage(context: ReconcileContext): Promise<Parti
   if (failed.length > 0)
     throw new PartialReconcileError(found, new AggregateError(failed, "failed to expand volumes"));
   if (isSuspended || isStopRequested(context.cluster)) return found;
-  await recordSpecSizes(
-    context,
-    plans.map(({ volume }) => volume),
-  );
+  await recordSpecSizes(context, observedVolumes);
   const checked = await holdImpossibleReplacements(context, found.volumes, plans);
   await updateVolumeClaimTemplates(context, checked);
   return { ...found, volumes: await replaceNextVolume(context, checked) };
@@ -67,7 +60,7 @@ async function recordSpecSizes(
   { kube, namespace, cluster }: ReconcileContext,
   volumes: readonly ObservedVolume[],
 ): Promise<void> {
-  const isAllowed = isWaived(cluster, "shrink");
+  const isAllowed = hasWaiver(cluster, "shrink");
   const notes = volumes.map(async (volume) => {
     const { size } = resolveClusterForMember(cluster, { name: volume.instance, group: volume.group }).spec
       .storage;
@@ -117,12 +110,8 @@ async function requestExpansion(
 function classifyError(error: unknown): ExpansionOutcome {
   const rejection = findPersistentApiRejection([error]);
   if (!rejection) return { error, wait: { waitsFor: "the API server" } };
-  return {
-    wait: {
-      waitsFor: `an administrator to resolve this error: ${rejection.message.replace(/\.$/, "")}`,
-      isStuck: true,
-    },
-  };
+  const waitsFor = `an administrator to resolve this error: ${rejection.message.replace(/\.$/, "")}`;
+  return { wait: { waitsFor, isStuck: true } };
 }
 
 function toVolumeState(plan: VolumeSizePlan): VolumeState {

@@ -33,13 +33,8 @@ function buildVolumeStatus(state: VolumeState, facts: ClusterStatusContext): Vol
     ...(storageClass !== undefined && { storageClass }),
   };
   if (waitsFor === undefined) return { name, instance, ...size };
-  return {
-    name,
-    instance,
-    ...size,
-    waitsFor: waitsFor.slice(0, 512),
-    since: formatRfc3339(getWaitStart(state, facts)),
-  };
+  const since = formatRfc3339(getWaitStart(state, facts));
+  return { name, instance, ...size, waitsFor: waitsFor.slice(0, 512), since };
 }
 
 /** Returns when the volume started waiting for its current desired size. */
@@ -56,13 +51,10 @@ export const needsVolumeReplacement = ({ targetStorageClass, shrinks }: VolumeSt
 export function isVolumeExpansionStuck(state: VolumeState, facts: ClusterStatusContext): boolean {
   // A replacement takes as long as all the clones do, and reports its own waits.
   if (state.waitsFor === undefined || needsVolumeReplacement(state)) return false;
-  return (
-    state.isStuck === true ||
-    facts.now.getTime() - getWaitStart(state, facts).getTime() >= EXPANSION_TIMEOUT_MS
-  );
+  const waitedMs = facts.now.getTime() - getWaitStart(state, facts).getTime();
+  return state.isStuck === true || waitedMs >= EXPANSION_TIMEOUT_MS;
 }
 
-/** Describes a volume's pending change and what it is waiting for. */
 export function describePendingVolumeChange(state: VolumeState): string {
   const { instance, extraVolumeName, capacityBytes, desiredBytes, targetStorageClass, waitsFor = "" } = state;
   const which = extraVolumeName === undefined ? "the data volume" : `volume ${extraVolumeName}`;
@@ -99,22 +91,15 @@ export function buildHeldReplacementConditions({
   );
 }
 
-export function buildStorageEvents({ before, after }: ClusterStatusChange): ClusterEvent[] {
-  return [
-    ...buildStorageHealthEvents({ before, after }),
-    ...buildExpansionEvents(before?.volumes, after.volumes),
-  ];
-}
+export const buildStorageEvents = (change: ClusterStatusChange): ClusterEvent[] => [
+  ...buildStorageHealthEvents(change),
+  ...buildExpansionEvents(change.before?.volumes, change.after.volumes),
+];
 
 /** Emits an event when data is corrupt, when a volume starts filling up, and when that gets worse. */
-function buildStorageHealthEvents({
-  before,
-  after,
-}: Pick<ClusterStatusChange, "before" | "after">): ClusterEvent[] {
-  const [previous, current] = [
-    findClusterCondition(before, "StorageHealthy"),
-    findClusterCondition(after, "StorageHealthy"),
-  ];
+function buildStorageHealthEvents({ before, after }: ClusterStatusChange): ClusterEvent[] {
+  const previous = findClusterCondition(before, "StorageHealthy");
+  const current = findClusterCondition(after, "StorageHealthy");
   if (current?.status !== "False" || current.reason === "Deleted") return [];
   if (current.reason === "Corrupt")
     return previous?.reason === "Corrupt" ? [] : [{ reason: "DataCorrupt", message: current.message }];

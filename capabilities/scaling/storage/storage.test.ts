@@ -1,7 +1,7 @@
 /** Tests volume expansion by the spec and by autoGrow through complete reconciles. */
 import { describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
-import type { KubeObject } from "../../../lib/kube/objects";
+import type { KubeObject, KubeObjectRef } from "../../../lib/kube/objects";
 import { KubeError } from "../../../lib/kube/port";
 import { FakeKube } from "../../../test/kit/controller/fakes";
 import {
@@ -16,14 +16,11 @@ interface Claim extends KubeObject {
   readonly spec?: { readonly resources: { readonly requests: Readonly<Record<string, string>> } };
 }
 
-/** Rejects the expansion of the claims in `refuses`. */
+/** Rejects the expansion of the claims in `rejectedClaims`. */
 class RejectingKube extends FakeKube {
   readonly rejectedClaims = new Set<string>();
 
-  override async patch<T extends KubeObject>(
-    ref: { name: string; kind: string; apiVersion: string },
-    change: object,
-  ) {
+  override async patch<T extends KubeObject>(ref: KubeObjectRef, change: object) {
     if (this.rejectedClaims.has(ref.name) && "spec" in change)
       throw new KubeError(403, `patch ${ref.name}`, "exceeded quota: storage");
     return super.patch<T>(ref, change);
@@ -39,12 +36,8 @@ class StorageTestCluster extends ClusterTestHarness {
   }
 
   requestedSizes(): (string | undefined)[] {
-    return SAMPLE_VOTER_NAMES.map(
-      (name) =>
-        this.kube.find<Claim>(`PersistentVolumeClaim retail/data-${name}-0`)?.spec?.resources.requests[
-          "storage"
-        ],
-    );
+    const claims = SAMPLE_VOTER_NAMES.map((name) => `PersistentVolumeClaim retail/data-${name}-0`);
+    return claims.map((key) => this.kube.find<Claim>(key)?.spec?.resources.requests["storage"]);
   }
 
   /** Sets the disk usage that each member reports, in GiB. */
@@ -192,27 +185,25 @@ describe("volume claim templates", () => {
   const size = (harness: StorageTestCluster, name: string) =>
     harness.kube.find<{ spec: { volumeClaimTemplates: Claim[] } } & KubeObject>(`StatefulSet retail/${name}`)
       ?.spec.volumeClaimTemplates[0]?.spec?.resources.requests["storage"];
+  const releases = ({ kube }: StorageTestCluster) => kube.calls.filter((call) => call.startsWith("release "));
 
   test("are updated by recreating one StatefulSet at a time, without deleting pods", async () => {
     const harness = await startCluster();
     harness.applySpec({ storage: { size: "20Gi" } });
     harness.simulateHealthyMembers();
     await harness.reconcile();
-    expect(harness.kube.calls.filter((call) => call.startsWith("release "))).toEqual([]);
+    expect(releases(harness)).toEqual([]);
     harness.expandVolumes();
     for (let run = 0; run < 10; run++) {
-      const released = harness.kube.calls.filter((call) => call.startsWith("release ")).length;
+      const released = releases(harness).length;
       await harness.reconcile();
-      expect(harness.kube.calls.filter((call) => call.startsWith("release ")).length).toBeLessThanOrEqual(
-        released + 1,
-      );
+      expect(releases(harness).length).toBeLessThanOrEqual(released + 1);
       harness.syncStatefulSets();
     }
     expect(SAMPLE_VOTER_NAMES.map((name) => size(harness, name))).toEqual(["20Gi", "20Gi", "20Gi"]);
-    expect(harness.kube.calls.filter((call) => call.startsWith("release "))).toHaveLength(3);
-    expect([...harness.listDeleteCalls("Pod"), ...harness.listDeleteCalls("PersistentVolumeClaim")]).toEqual(
-      [],
-    );
+    expect(releases(harness)).toHaveLength(3);
+    expect(harness.listDeleteCalls("Pod")).toEqual([]);
+    expect(harness.listDeleteCalls("PersistentVolumeClaim")).toEqual([]);
   });
 
   test("are not updated while deleting the StatefulSet would also delete its volume", async () => {
@@ -229,7 +220,7 @@ describe("volume claim templates", () => {
     await harness.reconcile();
     harness.expandVolumes();
     await harness.reconcileTimes(5);
-    expect(harness.kube.calls.filter((call) => call.startsWith("release "))).toEqual([]);
+    expect(releases(harness)).toEqual([]);
     expect(harness.requestedSizes()).toEqual(["20Gi", "20Gi", "20Gi"]);
     await harness.kube.patch(ref, { metadata: { ownerReferences: null } });
     harness.syncStatefulSets();

@@ -36,7 +36,6 @@ export interface ObservedVolume {
   readonly disk?: MemberStatus["disk"];
 }
 
-/** The instance that uses a volume, and the disk usage that it reports. */
 export interface VolumeOwner {
   readonly instance: string;
   readonly group: PodTemplateGroup;

@@ -1,6 +1,7 @@
 /** Tests image catalogs and automatic patch upgrades through full reconciliations. */
 import { beforeEach, describe, expect, test } from "vitest";
 import { validateCatalogImage } from "../../../api/mysql/catalog";
+import type { StatefulSet } from "../../../lib/kube/objects";
 import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
 import { resolvePatchUpgradeImage } from "./desiredImage";
@@ -16,10 +17,8 @@ const putCatalog = (data: object, namespace = "retail"): void =>
 
 /** Lists the distinct images of the StatefulSets. */
 const images = (): unknown[] => {
-  const all = harness.kube.all("StatefulSet") as unknown as {
-    readonly spec: { readonly template: { readonly spec: { readonly containers: { image: string }[] } } };
-  }[];
-  return [...new Set(all.map(({ spec }) => spec.template.spec.containers[0]?.image))];
+  const all = harness.kube.all("StatefulSet") as StatefulSet[];
+  return [...new Set(all.map(({ spec }) => spec?.template.spec?.containers[0]?.image))];
 };
 
 async function reconcileTimes(times: number): Promise<void> {
@@ -51,15 +50,10 @@ describe("catalogs of the same name in both namespaces", () => {
     await reconcileTimes(4);
   };
   /** The annotation that release 0.3.0 wrote. */
-  const buildLegacyMetadata = (image: string) => ({
-    annotations: {
-      "porpoise.dev/taken-image": JSON.stringify({
-        source: "catalog mysql 9.7",
-        image,
-        at: "2026-01-01T00:00:00Z",
-      }),
-    },
-  });
+  const buildLegacyMetadata = (image: string) => {
+    const record = { source: "catalog mysql 9.7", image, at: "2026-01-01T00:00:00Z" };
+    return { annotations: { "porpoise.dev/taken-image": JSON.stringify(record) } };
+  };
 
   beforeEach(() => putCatalog({ "9.7": SHARED }, "pepr-system"));
 
@@ -126,13 +120,8 @@ test("a cluster keeps its image while another cluster is ahead of it in the upda
   putCatalog({ "9.7": "corp/mysql:9.7.4" });
   await harness.createCluster({ imageCatalog: "mysql" });
   await reconcileTimes(3);
-  const { metadata, spec, status } = harness.cluster();
-  harness.kube.put({
-    ...harness.cluster(),
-    metadata: { ...metadata, name: "bank", uid: "b" },
-    spec,
-    status,
-  } as never);
+  const own = harness.cluster();
+  harness.kube.put({ ...own, metadata: { ...own.metadata, name: "bank", uid: "b" } });
   putCatalog({ "9.7": "corp/mysql:9.7.5" });
   await reconcileTimes(2);
   expect(images()).toEqual(["corp/mysql:9.7.4"]);

@@ -21,17 +21,10 @@ export const imageCatalogReconciler: Reconciler = {
     const { pendingUpdate, fault } = observed.catalog ?? {};
     const text =
       pendingUpdate && `The update to image ${pendingUpdate.image} is waiting for ${pendingUpdate.waitsFor}.`;
+    const reason = pendingUpdate?.awaitsWindow ? "WindowPending" : "RestartPending";
     return [
       ...(fault === undefined ? [] : [stalledCondition("ImagePull", fault)]),
-      ...(text
-        ? [
-            falseCondition(
-              "ConfigApplied",
-              pendingUpdate.awaitsWindow ? "WindowPending" : "RestartPending",
-              text,
-            ),
-          ]
-        : []),
+      ...(text ? [falseCondition("ConfigApplied", reason, text)] : []),
     ];
   },
   // The other reconcilers see a newly recorded image only in the next reconciliation, so one is scheduled.

@@ -34,14 +34,8 @@ export function computeConfigAppliedCondition(facts: ClusterStatusContext): Cond
   const behind = members.statuses.filter((member) => !hasConfirmed(member));
   if (behind.length > 0 || members.statuses.length === 0) {
     const who = behind.length > 0 ? joinInstanceNames(behind) : "any instance";
-    return {
-      ...falseCondition(
-        "ConfigApplied",
-        HEALTHY_REASON,
-        `The configuration has not yet been confirmed by ${who}.`,
-      ),
-      status: "Unknown",
-    };
+    const message = `The configuration has not yet been confirmed by ${who}.`;
+    return { ...falseCondition("ConfigApplied", HEALTHY_REASON, message), status: "Unknown" };
   }
   const refused = describeUnappliedSettings(facts);
   if (refused !== "") return falseCondition("ConfigApplied", "Rejected", refused.slice(0, 4_000));
@@ -49,12 +43,8 @@ export function computeConfigAppliedCondition(facts: ClusterStatusContext): Cond
   return trueCondition("ConfigApplied", `All MySQL options are in effect.${others}`.slice(0, 4_000));
 }
 
-function reportPendingRestart({
-  outdated,
-  isOnDelete,
-  waitsFor,
-  awaitsWindow,
-}: RolloutProgress): ConditionFinding | undefined {
+function reportPendingRestart(rollout: RolloutProgress): ConditionFinding | undefined {
+  const { outdated, isOnDelete, waitsFor, awaitsWindow } = rollout;
   if (outdated.length === 0) return undefined;
   const what = [...new Set(outdated.map(({ reason }) => reason))].join("; ");
   const next = isOnDelete
@@ -62,12 +52,8 @@ function reportPendingRestart({
     : waitsFor === undefined
       ? ""
       : ` Waiting for ${waitsFor}.`;
-  const text = `A restart of ${joinInstanceNames(outdated)} is pending (${what}).${next}`;
-  return falseCondition(
-    "ConfigApplied",
-    awaitsWindow ? "WindowPending" : "RestartPending",
-    text.slice(0, 4_000),
-  );
+  const text = `A restart of ${joinInstanceNames(outdated)} is pending (${what}).${next}`.slice(0, 4_000);
+  return falseCondition("ConfigApplied", awaitsWindow ? "WindowPending" : "RestartPending", text);
 }
 
 /** Describes the settings in the spec and the Secrets that were not applied. Returns "" if there are none. */
@@ -117,15 +103,13 @@ function describeRootAccountConflict(writer: MemberStatus | undefined): string |
   return "spec.rootAccess: remote needs to create root@'%', but an account with that name already exists and is not managed by Porpoise, so it was left unchanged. Drop or rename it, or set rootAccess: local.";
 }
 
-/** Describes the options that mysqld rejected at run time, if any. */
 function describeRejectedOptions(members: readonly MemberStatus[]): string | undefined {
   const instancesByError = new Map<string, string[]>();
   for (const { name, options } of members)
-    for (const [option, reason] of Object.entries(options?.refused ?? {}))
-      instancesByError.set(`${option}: ${reason}`, [
-        ...(instancesByError.get(`${option}: ${reason}`) ?? []),
-        name,
-      ]);
+    for (const [option, reason] of Object.entries(options?.refused ?? {})) {
+      const error = `${option}: ${reason}`;
+      instancesByError.set(error, [...(instancesByError.get(error) ?? []), name]);
+    }
   if (instancesByError.size === 0) return undefined;
   const each = [...instancesByError].map(([what, names]) => `${names.join(", ")}: ${what}`).join("; ");
   return `mysqld rejected an option on ${each}. Set a different value.`.slice(0, 4_000);

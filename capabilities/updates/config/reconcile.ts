@@ -123,13 +123,7 @@ export async function reconcileMysqlConfig(
 ): Promise<Partial<ObservedClusterState>> {
   const all = computeClusterMysqlOptions(context.cluster);
   const files = computeClusterMysqlOptions(context.cluster, await readHeldMemoryBytes(context));
-  return {
-    ...all,
-    ...appendNameConflicts(
-      context,
-      await context.applier.applyAll([buildMyCnfConfigMap(context, files)], {
-        dependents: () => "every pod",
-      }),
-    ),
-  };
+  const configMap = buildMyCnfConfigMap(context, files);
+  const conflicts = await context.applier.applyAll([configMap], { dependents: () => "every pod" });
+  return { ...all, ...appendNameConflicts(context, conflicts) };
 }

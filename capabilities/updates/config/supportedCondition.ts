@@ -8,15 +8,10 @@ import {
   type ConditionFinding,
 } from "../../core/reconciler/statusFacts";
 
-export const computeSupportedCondition = ({
-  cluster,
-  members,
-  now,
-}: ClusterStatusContext): ConditionFinding =>
-  evaluateVersionSupport(
-    members.writer?.mysqlVersion ?? cluster.status?.version ?? String(cluster.spec.version),
-    now,
-  );
+export function computeSupportedCondition({ cluster, members, now }: ClusterStatusContext): ConditionFinding {
+  const version = members.writer?.mysqlVersion ?? cluster.status?.version ?? String(cluster.spec.version);
+  return evaluateVersionSupport(version, now);
+}
 
 /** `version` may come from the server or from the spec. */
 export function evaluateVersionSupport(version: string, now: Date): ConditionFinding {

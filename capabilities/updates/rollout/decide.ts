@@ -35,12 +35,7 @@ export interface RolloutInput {
 
 export type RolloutStep =
   | { readonly do: "nothing" }
-  | {
-      readonly do: "wait";
-      readonly waitsFor: string;
-      readonly needsApproval?: true;
-      readonly awaitsWindow?: true;
-    }
+  | ({ readonly do: "wait" } & RolloutDelay)
   /** Only pools that need user action remain, so other work may proceed. */
   | { readonly do: "pause"; readonly waitsFor: string }
   | { readonly do: "restart"; readonly instance: ObservedInstance; readonly reason: string }
@@ -151,7 +146,7 @@ function assessHealth(candidates: readonly ObservedInstance[], members: ClusterM
     const reason =
       members.findHealthProblem(instance) ??
       (candidates.includes(instance) ? undefined : describeSidecarProblem(instance));
-    return reason === undefined ? [] : [{ instance, why: reason }];
+    return reason === undefined ? [] : [{ instance, reason }];
   });
   const unready = problems.map(({ instance }) => instance);
   // The broken instance's agent still votes. While another member is down, the primary may depend on that
@@ -159,10 +154,7 @@ function assessHealth(candidates: readonly ObservedInstance[], members: ClusterM
   if (broken && (unready.length === 0 || !members.leader || members.canTolerateLossOf(broken)))
     return { broken, unready };
   const waitsFor = problems
-    .map(
-      ({ instance, why: reason }) =>
-        `${instance.name} to become ready (${reason}${suggestRebuild(instance)})`,
-    )
+    .map(({ instance, reason }) => `${instance.name} to become ready (${reason}${suggestRebuild(instance)})`)
     .join(" and ");
   return unready.length > 0 ? { unready, waitsFor } : { unready };
 }

@@ -19,9 +19,7 @@ export interface RolloutPacing {
   readonly maxUnavailableByPool?: ReadonlyMap<string, number>;
   /** When the current change was first observed (RFC 3339). Absent until that is stored in the status. */
   readonly since?: string;
-  /**
-   * A `waitsFor` phrase for the next maintenance window. Set only if restarts need a window and none is open.
-   */
+  /** A `waitsFor` phrase, set only if restarts need a maintenance window and none is open. */
   readonly windowWait?: string;
   /** Milliseconds since the Unix epoch. */
   readonly now: number;
@@ -56,23 +54,19 @@ export function canRestartAlongside(
 /** Called when the members' health allows the step. Returns undefined if the step may proceed. */
 export function findRolloutDelay(
   next: PlannedStep,
-  {
-    members,
-    outdated,
-  }: { readonly members: ClusterMembers; readonly outdated: RollingRestartPlan["outdated"] },
+  { members, outdated }: Pick<RollingRestartPlan, "outdated"> & { readonly members: ClusterMembers },
   pacing: RolloutPacing,
 ): RolloutDelay | undefined {
   const { all } = members;
+  const { now, settleMs } = pacing;
   const dirty = next.do === "restart" ? describeDirtyPageWait(next.instance) : undefined;
   if (dirty !== undefined) return { waitsFor: dirty };
   const unsettled = all
     .filter(shouldWaitForMember)
-    .filter(
-      (one) => (members.findHealthProblem(one) ? 0 : measureReadyMs(one, pacing.now)) < pacing.settleMs,
-    );
+    .filter((one) => (members.findHealthProblem(one) ? 0 : measureReadyMs(one, now)) < settleMs);
   if (!canRestartAlongside(next.instance, unsettled, pacing))
     return {
-      waitsFor: `${unsettled[0]?.name} to stay ready for ${formatDuration(pacing.settleMs)} (update.settle)`,
+      waitsFor: `${unsettled[0]?.name} to stay ready for ${formatDuration(settleMs)} (update.settle)`,
     };
   if (next.instance.target?.restart !== undefined) return undefined;
   if (pacing.windowWait !== undefined) return { waitsFor: pacing.windowWait, awaitsWindow: true };
@@ -120,8 +114,6 @@ function findManualPrimaryDelay(
 ): RolloutDelay | undefined {
   if (action === "switchover") return { waitsFor: describeManualSwitchoverWait(name), needsApproval: true };
   if (members.leader?.name !== name) return undefined;
-  return {
-    waitsFor: `the pod of ${name} to be deleted manually (update.primary is manual)`,
-    needsApproval: true,
-  };
+  const waitsFor = `the pod of ${name} to be deleted manually (update.primary is manual)`;
+  return { waitsFor, needsApproval: true };
 }

@@ -112,10 +112,9 @@ test.each(CASES)("a read pool with maxUnavailable 2 $name", (row) => {
     buildReplica("audit", 0, row.auditPool ?? "updated"),
     ...row.reportsPool.map((state, ordinal) => buildReplica("reports", ordinal, state)),
   ]);
-  const maxUnavailableByPool = new Map([["reports", 2]]);
   const pacing = {
     ...NO_ROLLOUT_PACING,
-    maxUnavailableByPool,
+    maxUnavailableByPool: new Map([["reports", 2]]),
     since: SINCE,
     now: Date.parse(NOW),
     ...row.pacing,

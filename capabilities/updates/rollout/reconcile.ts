@@ -35,10 +35,8 @@ export async function reconcileRollout(context: ReconcileContext): Promise<Parti
   }));
   const isOnDelete = context.cluster.spec.update.strategy === "onDelete";
   const upToDate = context.members.all.filter(({ name }) => !outdated.some((one) => one.name === name));
-  await deleteTrialPods(
-    context,
-    upToDate.map(({ name }) => resourceNames.pod(name)),
-  );
+  const upToDatePods = upToDate.map(({ name }) => resourceNames.pod(name));
+  await deleteTrialPods(context, upToDatePods);
   const restartResult = await restartNext(context);
   const result =
     restartResult === undefined || restartResult.isPaused
@@ -47,7 +45,7 @@ export async function reconcileRollout(context: ReconcileContext): Promise<Parti
   const { waitsFor, restarted, needsApproval, awaitsWindow } = result ?? {};
   const pauseFlags = { ...(needsApproval && { needsApproval }), ...(awaitsWindow && { awaitsWindow }) };
   const since = outdated.length > 0 && {
-    since: getRolloutStart(context.cluster) ?? formatRfc3339(context.now),
+    since: context.cluster.status?.rollout?.since ?? formatRfc3339(context.now),
   };
   const preflightProblem = restartResult?.preflightProblem;
   return {
@@ -55,47 +53,38 @@ export async function reconcileRollout(context: ReconcileContext): Promise<Parti
   };
 }
 
-/** Returns when the current change was first observed, according to the status. */
-const getRolloutStart = ({ status }: ReconcileContext["cluster"]): string | undefined =>
-  status?.rollout?.since;
-
 const toWaitResult = ({
   do: _,
   ...rest
 }: Extract<RolloutStep | AgentUpdateStep, { readonly do: "wait" }>): StepResult => rest;
 
 function readPacing({ cluster, now, observed }: ReconcileContext): RolloutPacing {
-  const { canary: canaryCount, settle, primary: primaryPolicy } = cluster.spec.update;
-  const since = getRolloutStart(cluster);
-  const maxUnavailableByPool = new Map(
-    cluster.spec.readReplicas?.map((pool) => [pool.name, getPoolMaxUnavailable(pool)]),
-  );
-  const own = {
-    canaryCount,
-    primaryPolicy,
-    maxUnavailableByPool,
+  const { canary, settle, primary } = cluster.spec.update;
+  const since = cluster.status?.rollout?.since;
+  const windowWait = observed.operation?.awaitsRollout ? undefined : describeRestartWindowWait(cluster, now);
+  return {
+    canaryCount: canary,
+    primaryPolicy: primary,
+    maxUnavailableByPool: new Map(
+      cluster.spec.readReplicas?.map((pool) => [pool.name, getPoolMaxUnavailable(pool)]),
+    ),
     settleMs: parseDurationMs(settle),
     now: now.getTime(),
+    ...(since !== undefined && { since }),
+    ...(windowWait !== undefined && { windowWait }),
   };
-  const windowWait = observed.operation?.awaitsRollout ? undefined : describeRestartWindowWait(cluster, now);
-  return { ...own, ...(since !== undefined && { since }), ...(windowWait !== undefined && { windowWait }) };
 }
 
 /** Returns undefined if no restart is pending. */
 async function restartNext(context: ReconcileContext): Promise<StepResult | undefined> {
   const { cluster, members, observed } = context;
-  const { strategy } = cluster.spec.update;
-  const { inPlaceRestore } = observed;
-  const blockers = {
-    blockingActivity: describeScalingWait(context),
-    pendingDisruption: describePendingDisruption(context),
-  };
   const step = decideRolloutStep({
     members,
-    strategy,
-    inPlaceRestore,
+    strategy: cluster.spec.update.strategy,
+    inPlaceRestore: observed.inPlaceRestore,
     pacing: readPacing(context),
-    ...blockers,
+    blockingActivity: describeScalingWait(context),
+    pendingDisruption: describePendingDisruption(context),
   });
   switch (step.do) {
     case "nothing":
@@ -175,10 +164,6 @@ async function updateNextAgent(context: ReconcileContext): Promise<StepResult | 
   if (!address) return undefined;
   bundleSentAtByPod.set(pod?.uid ?? "", now);
   const response = await context.agents.upgradeAgent(address, credentials, bundle).catch(getErrorMessage);
-  return {
-    waitsFor:
-      typeof response === "string"
-        ? `${name} to accept the agent update: ${response}`
-        : `${name} to start its updated agent`,
-  };
+  if (typeof response === "string") return { waitsFor: `${name} to accept the agent update: ${response}` };
+  return { waitsFor: `${name} to start its updated agent` };
 }

@@ -26,7 +26,6 @@ export interface ClusterIdentity {
   readonly formerClusterIds: readonly string[];
 }
 
-/** The objects from which a missing cluster ID can be recovered. */
 export interface ClusterIdentitySources {
   readonly systemSecret?: Secret;
   /** The instances that have a data volume. Not looked up if the MySQLCluster already has an ID. */

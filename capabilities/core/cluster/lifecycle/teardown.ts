@@ -70,7 +70,6 @@ function getTeardownStartMs({ metadata, status }: DefaultedCluster): number {
   return Math.max(Date.parse(deletionTimestamp), archivedMs, ...freed);
 }
 
-/** Deletes the EndpointSlices that the agents have published. */
 export async function deleteClusterEndpointSlices(
   kube: KubeClient,
   { metadata: { name, namespace } }: Pick<DefaultedCluster, "metadata">,

@@ -26,9 +26,7 @@ export interface ClusterMembers {
   readonly statuses: readonly MemberStatus[];
   /** The members that accept writes. Empty without a primary, and in a replica cluster. */
   readonly writers: readonly MemberStatus[];
-  /**
-   * The member to use where exactly one is needed, such as for a Service endpoint or for creating accounts.
-   */
+  /** The member to use where exactly one is needed, such as for a Service endpoint or to create accounts. */
   readonly writer?: MemberStatus;
   /**
    * The authority on membership, which must switch over before its pod is deleted. While there is no leader,
@@ -50,9 +48,7 @@ export interface ClusterMembers {
   considersItselfVoter(instance: Pick<ObservedInstance, "name" | "member">): boolean;
   /** Returns a phrase to print after "<name>: ", or undefined if the member is healthy. */
   findHealthProblem(instance: ObservedInstance): string | undefined;
-  /**
-   * Checks whether the cluster can continue without the member's pod or volume. Always false for the leader.
-   */
+  /** Whether the cluster can continue without the member's pod or volume. Always false for the leader. */
   canTolerateLossOf(instance: Pick<ObservedInstance, "name" | "kind" | "member">): boolean;
   /** Checks whether the member's agent can be briefly unresponsive while mysqld keeps running. */
   canRestartAgent(instance: Pick<ObservedInstance, "kind">): boolean;

@@ -87,11 +87,8 @@ export async function readOptionFiles(
       "the options that were last read remain in effect. Add it, or remove it from spec.configFrom.";
     return { options, report: { ignoredLines: [`${missing.join("; ")}: ${remedy}`], notices: [] } };
   }
-  return validateOptionFiles(dependencies.validate, {
-    cluster,
-    startupOptions,
-    texts: found.flatMap((one) => ("texts" in one ? one.texts : [])),
-  });
+  const texts = found.flatMap((one) => ("texts" in one ? one.texts : []));
+  return validateOptionFiles(dependencies.validate, { cluster, startupOptions, texts });
 }
 
 interface ConfigMap extends KubeObject {
@@ -275,15 +272,9 @@ function formatIgnoredLines(
   });
 }
 
-function describeIgnoredGroups({
-  title,
-  otherGroups,
-}: {
-  readonly title: string;
-  readonly otherGroups: readonly string[];
-}): string[] {
+function describeIgnoredGroups(file: { title: string; otherGroups: readonly string[] }): string[] {
+  const { title, otherGroups } = file;
   if (otherGroups.length === 0) return [];
-  return [
-    `${title}: ignored ${otherGroups.map((group) => `[${group}]`).join(", ")}, which this mysqld does not read.`,
-  ];
+  const groups = otherGroups.map((group) => `[${group}]`).join(", ");
+  return [`${title}: ignored ${groups}, which this mysqld does not read.`];
 }

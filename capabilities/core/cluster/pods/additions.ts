@@ -93,12 +93,12 @@ function buildUserContainers(
   { restartPolicy }: V1PodSpec,
   { initContainers = [], sidecars = [] }: UserPodAdditions,
 ): { readonly userInitContainers: V1Container[]; readonly userSidecars: V1Container[] } {
-  const [own, next] = [initContainers, sidecars].map((list) =>
-    omitUnstoredFields<V1Container[]>(list).map(applyRestrictedDefaults),
-  );
-  if (restartPolicy !== "Never") return { userInitContainers: own ?? [], userSidecars: next ?? [] };
-  const attached = (next ?? []).map((one) => ({ ...one, restartPolicy: "Always" }));
-  return { userInitContainers: [...(own ?? []), ...attached], userSidecars: [] };
+  const build = (list: readonly Named[]) =>
+    omitUnstoredFields<V1Container[]>(list).map(applyRestrictedDefaults);
+  const [own, next] = [build(initContainers), build(sidecars)];
+  if (restartPolicy !== "Never") return { userInitContainers: own, userSidecars: next };
+  const attached = next.map((one) => ({ ...one, restartPolicy: "Always" }));
+  return { userInitContainers: [...own, ...attached], userSidecars: [] };
 }
 
 /** The "restricted" Pod Security level rejects a pod unless every container has these settings. */

@@ -72,15 +72,10 @@ export function planBundleDelivery(invocation: BundleInvocation, host: BundleHos
   const own = packages.filter(({ name }) => name === PACKAGE_BY_BUNDLE[bundle]);
   const packed = mountReadOnly(buildBundleVolume(own), BUNDLE_CHUNKS_FOLDER);
   const unpack = buildUnpackCommand(UNPACKED_BUNDLES_FOLDER, own, { withNode: !usesPorpoiseImage });
-  const unpacker = buildInitContainer(host, { image: images.node, command: unpack, mounts: packed.mounts });
+  const initContainers = [buildInitContainer(host, images.node, unpack, packed.mounts)];
   // The main container needs only the unpacked files.
   const bundleVolumes = [folder, { volumes: packed.volumes, mounts: [] }];
-  return {
-    ...(usesPorpoiseImage && { image: images.node }),
-    command,
-    initContainers: [unpacker],
-    bundleVolumes,
-  };
+  return { ...(usesPorpoiseImage && { image: images.node }), command, initContainers, bundleVolumes };
 }
 
 const PACKAGE_BY_BUNDLE: Readonly<Record<string, ProgramBundle["name"]>> = {
@@ -92,18 +87,14 @@ const PACKAGE_BY_BUNDLE: Readonly<Record<string, ProgramBundle["name"]>> = {
 
 function buildImageInstaller({ files = [] }: BundleInvocation, host: BundleHost): V1Container {
   const command = [`${POD_PATHS.bin}/node`, `${POD_PATHS.bin}/install.js`, UNPACKED_BUNDLES_FOLDER, ...files];
-  return buildInitContainer(host, { image: host.images.porpoise, command, mounts: [] });
-}
-
-interface Installer {
-  readonly image: string;
-  readonly command: string[];
-  readonly mounts: PodVolumes["mounts"];
+  return buildInitContainer(host, host.images.porpoise, command, []);
 }
 
 const buildInitContainer = (
   { imagePullPolicy, resources }: BundleHost,
-  { image, command, mounts }: Installer,
+  image: string,
+  command: string[],
+  mounts: PodVolumes["mounts"],
 ): V1Container => ({
   name: "porpoise",
   image,

@@ -62,7 +62,6 @@ interface BaseContainerDefinition {
   readonly volumes: readonly PodVolumes[];
   readonly ports?: NonNullable<V1Container["ports"]>;
   readonly probes?: Pick<V1Container, "startupProbe" | "livenessProbe" | "readinessProbe">;
-  /** The lifecycle hooks and the termination message policy. */
   readonly termination?: Pick<V1Container, "lifecycle" | "terminationMessagePolicy">;
 }
 
@@ -116,15 +115,13 @@ export function buildPodTemplate(input: PodTemplateInput): V1PodTemplateSpec {
     ...(seLinuxOptions !== undefined && { seLinuxOptions }),
     ...options.securityContext,
   };
+  const spec = buildPodSpec({ ...definition, cluster, options }, settings);
   return {
     metadata: {
       labels: { ...labels, ...metadata.labels },
       annotations: { ...annotations, ...metadata.annotations },
     },
-    spec: applyUserPodAdditions(buildPodSpec({ ...definition, cluster, options }, settings), {
-      ...options,
-      securityContext,
-    }),
+    spec: applyUserPodAdditions(spec, { ...options, securityContext }),
   };
 }
 
@@ -200,6 +197,7 @@ function buildContainersAndVolumes(
 /** A container's image, command and code volumes. */
 interface ContainerRuntime extends Required<Pick<V1Container, "image" | "imagePullPolicy">> {
   readonly entrypoint: Pick<V1Container, "command" | "args">;
+  readonly initContainers: V1Container[];
   readonly bundleVolumes: readonly PodVolumes[];
 }
 
@@ -224,7 +222,7 @@ function resolveBundleRuntime(
   { invocation, imageComponent, resources }: BundleContainerDefinition,
   cluster: DefaultedCluster | undefined,
   settings: PodTemplateInput["settings"],
-): ContainerRuntime & { readonly initContainers: V1Container[] } {
+): ContainerRuntime {
   const { imagePullPolicy = "IfNotPresent" } = cluster?.spec ?? {};
   const { images } = settings;
   const host = { ...settings, imageComponent, resources, imagePullPolicy };
@@ -245,7 +243,7 @@ const resolveThirdPartyRuntime = ({
   image,
   command,
   args,
-}: ThirdPartyContainerDefinition): ContainerRuntime & { readonly initContainers: V1Container[] } => ({
+}: ThirdPartyContainerDefinition): ContainerRuntime => ({
   image,
   imagePullPolicy: "IfNotPresent",
   initContainers: [],

@@ -33,7 +33,6 @@ export interface PodResizeRecord {
   readonly done?: true;
 }
 
-/** A resize that is due or in progress. */
 export interface PendingPodResize {
   readonly actual: ContainerResources;
   readonly desired: V1ResourceRequirements;

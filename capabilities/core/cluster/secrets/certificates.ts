@@ -62,11 +62,8 @@ interface CaParameters {
   readonly notAfter: Date;
 }
 
-async function createSelfSignedCertificate({
-  name,
-  publicKey,
-  ...rest
-}: CaParameters): Promise<X509Certificate> {
+async function createSelfSignedCertificate(parameters: CaParameters): Promise<X509Certificate> {
+  const { name, publicKey, ...rest } = parameters;
   return X509CertificateGenerator.create({
     ...rest,
     subject: name,
@@ -97,13 +94,8 @@ export async function addKeyIdentifiersToCa({
     const isPorpoiseCa =
       former.subject.startsWith(`CN=${CA_COMMON_NAME_PREFIX}`) && former.issuer === former.subject;
     if (!isPorpoiseCa || getSubjectKeyIdentifier(former) !== undefined) return undefined;
-    const next = await createSelfSignedCertificate({
-      name,
-      publicKey,
-      signingKey: await importKey(key),
-      notBefore,
-      notAfter,
-    });
+    const signingKey = await importKey(key);
+    const next = await createSelfSignedCertificate({ name, publicKey, signingKey, notBefore, notAfter });
     // A private key that does not match the certificate would produce an unusable CA.
     return (await next.verify({ signatureOnly: true }))
       ? { certificate: next.toString("pem"), key }
@@ -113,7 +105,6 @@ export async function addKeyIdentifiersToCa({
   }
 }
 
-/** Issues a leaf certificate signed by `authority`. */
 export async function issueCertificate(
   authority: CertificateKeyPair,
   request: LeafCertificateRequest,

@@ -9,7 +9,6 @@ import type { DefaultedCluster } from "../cluster";
 import type { KubeClient } from "../../../../lib/kube/port";
 import { getErrorMessage as messageOf } from "../../../../utils/errorMessage";
 
-/** The part of the reconcile context that is needed to create Secrets. */
 export interface SecretsContext {
   readonly cluster: DefaultedCluster;
   readonly name: string;

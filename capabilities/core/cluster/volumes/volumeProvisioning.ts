@@ -50,7 +50,6 @@ export async function readStorageEnvironment(
   return { classes, quotas, claims };
 }
 
-/** A volume as the spec requests it. */
 export interface VolumeRequest {
   readonly claimName: string;
   /** The block of the spec that configures the volume, such as `spec.storage.extra[0]`. */

@@ -216,11 +216,8 @@ function findStartFailure(status: V1ContainerStatus): PreflightBlocker | undefin
     return { field: "pod", cause: problem.message, remedy: "Correct the security context" };
   const { exitCode = 0, message = `exit code ${exitCode}` } = getExit(status) ?? {};
   if (name !== MYSQL || exitCode === 0 || exitCode === EXIT_KILLED) return undefined;
-  return {
-    field,
-    cause: `mysqld does not run in image ${image}: ${message}`,
-    remedy: "Use a MySQL server image",
-  };
+  const cause = `mysqld does not run in image ${image}: ${message}`;
+  return { field, cause, remedy: "Use a MySQL server image" };
 }
 
 function findRejectedOption(statuses: readonly V1ContainerStatus[]): PreflightBlocker | undefined {
@@ -229,9 +226,6 @@ function findRejectedOption(statuses: readonly V1ContainerStatus[]): PreflightBl
   );
   if (next?.exitCode !== 1 || current?.exitCode !== 0) return undefined;
   const errors = [...(next.message ?? "").matchAll(/\[ERROR\] (?:\[\S+\] )*(.*)/g)].map(([, text]) => text);
-  return {
-    field: "config",
-    cause: `mysqld rejects the options: ${errors.join(" ")}`,
-    remedy: "Correct the option",
-  };
+  const cause = `mysqld rejects the options: ${errors.join(" ")}`;
+  return { field: "config", cause, remedy: "Correct the option" };
 }

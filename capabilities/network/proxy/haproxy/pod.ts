@@ -1,4 +1,3 @@
-/** Defines the HAProxy container of a proxy pod. */
 import type { InstallationImages } from "../../../../api/mysql/images";
 import { ANNOTATION } from "../../../../api/kinds/labels";
 import { PROXY_PATHS, PROXY_PORTS } from "../../../../api/wire/proxy";

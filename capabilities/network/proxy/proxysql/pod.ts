@@ -1,4 +1,3 @@
-/** Defines the ProxySQL container of a proxy pod. */
 import { ANNOTATION } from "../../../../api/kinds/labels";
 import { resourceNames } from "../../../../api/kinds/names";
 import type { InstallationImages } from "../../../../api/mysql/images";
@@ -71,18 +70,12 @@ function buildProxysqlContainer(
     buildAnnotationVolumeItem(CONFIG_FILE, ANNOTATION.proxy),
     buildAnnotationVolumeItem("guide.json", ANNOTATION.job),
   ];
+  const configFile = `${PROXY_PATHS.config}/${CONFIG_FILE}`;
+  const script = buildProxysqlStartScript(configFile, PROXYSQL_PATHS, getClusterTlsRules(cluster.spec));
   return {
     name: PROXY_CONTAINER_NAME,
     image: images.proxysql,
-    command: [
-      "sh",
-      "-c",
-      buildProxysqlStartScript(
-        `${PROXY_PATHS.config}/${CONFIG_FILE}`,
-        PROXYSQL_PATHS,
-        getClusterTlsRules(cluster.spec),
-      ),
-    ],
+    command: ["sh", "-c", script],
     ...options,
     env: [buildDownwardApiEnvVar("POD_IPS", "status.podIPs"), ...(options.env ?? [])],
     ports: [

@@ -123,13 +123,8 @@ export interface RouterStartOptions extends Pick<RouterEnvironment, "runDirector
  * Creates the three files that Router requires: a keyring with an empty password, its key, and a state file
  * that names the initial metadata server.
  */
-export function buildRouterStartScript({
-  configFile,
-  runDirectory,
-  listen,
-  metadataAddress,
-  tlsRules,
-}: RouterStartOptions): string {
+export function buildRouterStartScript(options: RouterStartOptions): string {
+  const { configFile, runDirectory, listen, metadataAddress, tlsRules } = options;
   const servers = {
     "group-replication-id": "porpoise",
     "cluster-metadata-servers": [`mysql://${metadataAddress}`],
@@ -150,6 +145,5 @@ export function buildRouterStartScript({
 
 /** Returns undefined if Router exited for a reason other than its configuration. */
 export function parseRouterConfigError(output: string): string | undefined {
-  const found = /\b(?:Configuration error|Error): ([^\n]*)/.exec(output);
-  return found?.[1];
+  return /\b(?:Configuration error|Error): ([^\n]*)/.exec(output)?.[1];
 }

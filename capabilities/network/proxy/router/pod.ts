@@ -1,7 +1,4 @@
-/**
- * Defines a proxy pod with MySQL Router. HAProxy serves the write and read ports and is also Router's
- * backend.
- */
+/** Defines a proxy pod with MySQL Router. HAProxy serves the write and read ports and is Router's backend. */
 import { ANNOTATION } from "../../../../api/kinds/labels";
 import { resourceNames } from "../../../../api/kinds/names";
 import type { InstallationImages } from "../../../../api/mysql/images";
@@ -69,11 +66,8 @@ function buildRouterContainer(
     tlsRules: getClusterTlsRules(cluster.spec),
   };
   const items = [buildAnnotationVolumeItem(CONFIG_FILE, ANNOTATION.router)];
-  const tls = buildSecretVolume("tls", resourceNames.tlsSecret(cluster.metadata.name), [
-    "tls.crt",
-    "tls.key",
-    "ca.crt",
-  ]);
+  const tlsSecret = resourceNames.tlsSecret(cluster.metadata.name);
+  const tls = buildSecretVolume("tls", tlsSecret, ["tls.crt", "tls.key", "ca.crt"]);
   return {
     name: ROUTER_NAME,
     image: images.router,
