@@ -74,6 +74,7 @@ const bell = (rung: string): void =>
   harness.kube.put({ ...BELL, metadata: { ...BELL, annotations: { rung } } });
 const rung = (): string | undefined =>
   harness.kube.find<KubeObject>("ConfigMap retail/bell")?.metadata.annotations?.["rung"];
+const status = () => harness.status("act");
 const requestOperation = (name: string, more: Partial<MySQLOperationSpec> = {}): void =>
   harness.createOperation(name, { type: "ring" as MySQLOperationSpec["type"], ...more });
 
@@ -81,19 +82,11 @@ test("a custom procedure runs to completion", async () => {
   requestOperation("act");
   await harness.reconcile();
   expect(rung()).toBe("shop-0");
-  expect(harness.status("act")).toMatchObject({
-    phase: "Running",
-    progress: "0/1",
-    before: { ringer: "shop-0" },
-  });
+  expect(status()).toMatchObject({ phase: "Running", progress: "0/1", before: { ringer: "shop-0" } });
   expect(harness.getProgressMessage("act")).toBe("Waiting for somebody to hear it.");
   bell("heard");
   await harness.reconcile();
-  expect(harness.status("act")).toMatchObject({
-    phase: "Succeeded",
-    progress: "1/1",
-    result: "shop-0 was heard.",
-  });
+  expect(status()).toMatchObject({ phase: "Succeeded", progress: "1/1", result: "shop-0 was heard." });
   expect(harness.events("Succeeded")).toHaveLength(1);
 });
 
@@ -112,7 +105,7 @@ test("a custom procedure can be cancelled while it runs and while its cluster is
   await harness.reconcile();
   harness.cancel("act");
   await harness.reconcile();
-  expect(harness.status("act")).toMatchObject({ phase: "Cancelled", result: "Cancelled: it is quiet." });
+  expect(status()).toMatchObject({ phase: "Cancelled", result: "Cancelled: it is quiet." });
   requestOperation("paused");
   await harness.reconcile();
   harness.applySpec({ paused: true });
@@ -126,7 +119,7 @@ test("a custom procedure runs its own cleanup after a timeout", async () => {
   await harness.reconcile();
   harness.nowMs += 300_000;
   await harness.reconcile();
-  expect(harness.status("act")).toMatchObject({
+  expect(status()).toMatchObject({
     phase: "Failed",
     result: "Timed out after 5m while waiting for somebody to hear it.",
   });
@@ -137,10 +130,7 @@ test("a custom procedure fails when its cluster is stopped", async () => {
   requestOperation("act");
   await harness.reconcile();
   await harness.reconcileSpec({ stopped: true });
-  expect(harness.status("act")).toMatchObject({
-    phase: "Failed",
-    result: "shop was stopped during the operation.",
-  });
+  expect(status()).toMatchObject({ phase: "Failed", result: "shop was stopped during the operation." });
 });
 
 test("an operation type without a procedure is rejected", async () => {

@@ -73,15 +73,19 @@ test("creates no instance until a Job has copied the data, and mounts the Secret
 });
 
 describe("promote", () => {
-  let [requests, outside, status]: [WriterRoleRequest[], ExternalServerState, SiteReplicationStatus] = [
-    [],
-    OPEN,
-    FOLLOWS,
-  ];
+  let requests: WriterRoleRequest[] = [];
+  let outside = OPEN;
+  let status = FOLLOWS;
   const reportSiteStatus = (now: SiteReplicationStatus): void => {
     status = now;
     harness.agents.updateMember("shop-0", { site: now });
   };
+  const promote = async (name: string, options: object): Promise<void> => {
+    harness.createOperation(name, { type: "promote", promote: options });
+    await harness.reconcile();
+  };
+  const expectOutcome = (phase: string, text: string): void =>
+    expect(harness.status("act")).toMatchObject({ phase, result: expect.stringContaining(text) });
 
   beforeEach(async () => {
     await harness.createReadyCluster();
@@ -111,8 +115,7 @@ describe("promote", () => {
 
   test("passes the consent on, warns about accounts that bypass read_only, and then watches the source", async () => {
     outside = { ...OPEN, bypassers: ["admin@%"] };
-    harness.createOperation("act", { type: "promote", promote: { acceptSourceWrites: true } });
-    await harness.reconcile();
+    await promote("act", { acceptSourceWrites: true });
     expect(requests.at(-1)).toMatchObject({ do: "cutOver", acceptSourceWrites: true });
     reportSiteStatus({ phase: "writes", epoch: 1 });
     await harness.reconcile();
@@ -157,20 +160,15 @@ describe("promote", () => {
     status = FOLLOWS;
     await harness.reconcile();
     expect(requests.at(-1)).toEqual({ do: "cutOver", forMs: 0 });
-    expect(harness.status("act")).toMatchObject({
-      phase,
-      result: expect.stringContaining("make it writable again"),
-    });
+    expectOutcome(phase, "make it writable again");
   });
 
   test("checkOnly reports blockers and changes nothing", async () => {
     outside = { ...OPEN, obstacles: [], notes: ["A note."] };
-    harness.createOperation("act", { type: "promote", promote: { checkOnly: true } });
-    await harness.reconcile();
+    await promote("act", { checkOnly: true });
     expect(harness.status("act").result).toMatch(/^shop can be promoted\. .+ A note\.$/);
     outside = { ...OPEN, obstacles: ["binlog_format is MIXED."] };
-    harness.createOperation("again", { type: "promote", promote: { checkOnly: true } });
-    await harness.reconcile();
+    await promote("again", { checkOnly: true });
     expect(harness.status("again")).toMatchObject({ phase: "Failed", result: "binlog_format is MIXED." });
     expect(requests.map((request) => request.do)).toEqual(["ask", "await", "ask", "await"]);
   });
@@ -187,22 +185,14 @@ describe("promote", () => {
 
   test("the check fails when GTIDs are missing, even if the agent reports that it is current", async () => {
     outside = { ...OPEN, gtids: MISSING };
-    harness.createOperation("act", { type: "promote", promote: { checkOnly: true } });
-    await harness.reconcile();
-    expect(harness.status("act")).toMatchObject({
-      phase: "Failed",
-      result: expect.stringContaining(MISSING),
-    });
+    await promote("act", { checkOnly: true });
+    expectOutcome("Failed", MISSING);
   });
 
   test("the check fails when no endpoint has reported its GTID set", async () => {
     outside = { ...OPEN, isWritable: false, open: "first:3307 to answer" };
-    harness.createOperation("act", { type: "promote", promote: { checkOnly: true } });
-    await harness.reconcile();
-    expect(harness.status("act")).toMatchObject({
-      phase: "Failed",
-      result: expect.stringContaining("is unknown"),
-    });
+    await promote("act", { checkOnly: true });
+    expectOutcome("Failed", "is unknown");
   });
 
   test("an applier error sets the condition Stalled until it is resolved", async () => {
@@ -238,8 +228,7 @@ describe("promote", () => {
 
   test("a forced promotion requires acceptDataLoss and a source that is not writable", async () => {
     const force = async (name: string, acceptDataLoss: boolean): Promise<string | undefined> => {
-      harness.createOperation(name, { type: "promote", promote: { mode: "forced", acceptDataLoss } });
-      await harness.reconcile();
+      await promote(name, { mode: "forced", acceptDataLoss });
       return harness.status(name).result;
     };
     expect(await force("open", true)).toMatch(/is reachable and accepts writes/);

@@ -42,6 +42,7 @@ import { describePossibleDataLoss } from "./lostSite";
 import {
   type StepPhase,
   MAX_STEP_MESSAGE_LENGTH,
+  type OperationOutcome,
   type OperationStatus,
   type OperationStepState,
 } from "./status";
@@ -53,6 +54,7 @@ const SOURCE_KEY = "outside";
 const CATCH_UP_MS = 5_000;
 
 type Effect = "check" | "wait" | "force" | "stop" | "finish";
+type Decision = OperationDecision<Effect>;
 
 const buildStep = (phase: StepPhase, risk?: string): readonly OperationStepState[] => [
   { name: CUTOVER_STEP, phase, message: risk },
@@ -81,12 +83,9 @@ export const migrationCutoverProcedure: OperationProcedure<object, Effect> = {
   decideNext(situation) {
     const { checkOnly, mode } = situation.operation.spec.promote ?? {};
     if (checkOnly === true) return { steps: buildStep("Running"), effect: "check" };
-    if (acceptsWrites(situation))
-      return { steps: buildStep("Running", getRecordedRisk(situation)), effect: "finish" };
-    return {
-      steps: buildStep("Running", getRecordedRisk(situation)),
-      effect: mode === "forced" ? "force" : "wait",
-    };
+    const steps = buildStep("Running", getRecordedRisk(situation));
+    if (acceptsWrites(situation)) return { steps, effect: "finish" };
+    return { steps, effect: mode === "forced" ? "force" : "wait" };
   },
   canEndImmediately: isEveryStepPending,
   cancel: (situation) =>
@@ -102,7 +101,7 @@ export const migrationCutoverProcedure: OperationProcedure<object, Effect> = {
   async applyEffect(context, situation, effect) {
     const { leader } = situation.members;
     const primary = leader && createOwnPrimaryClient(context, leader.name);
-    const unanswered = (reason: string): OperationDecision<Effect> =>
+    const unanswered = (reason: string): Decision =>
       effect === "stop"
         ? { steps: buildStep("Failed"), finalOutcome: buildUnconfirmedOutcome(situation, reason) }
         : waitFor(reason, getRecordedRisk(situation));
@@ -115,16 +114,13 @@ export const migrationCutoverProcedure: OperationProcedure<object, Effect> = {
   },
 };
 
-const waitFor = (waitsFor: string, risk?: string): OperationDecision<Effect> => ({
+const waitFor = (waitsFor: string, risk?: string): Decision => ({
   steps: buildStep("Running", risk),
   waitsFor,
 });
 
 /** The watch starts first, because it needs `spec.replicaOf`. */
-async function finishCutover(
-  context: ReconcileContext,
-  cutover: CutoverContext,
-): Promise<OperationDecision<Effect>> {
+async function finishCutover(context: ReconcileContext, cutover: CutoverContext): Promise<Decision> {
   const { situation } = cutover;
   const watch = context.cluster.spec.replicaOf ? [await tryStartingWatch(context, cutover)] : [];
   await context.kube.patch(buildClusterRef(context), { spec: { replicaOf: null } });
@@ -159,10 +155,7 @@ interface CutoverContext {
   sendToPrimary(request: WriterRoleRequest): Promise<WriterRoleResponse>;
 }
 
-async function executeEffect(
-  effect: Exclude<Effect, "finish">,
-  cutover: CutoverContext,
-): Promise<OperationDecision<Effect>> {
+async function executeEffect(effect: Exclude<Effect, "finish">, cutover: CutoverContext): Promise<Decision> {
   const { situation, sendToPrimary } = cutover;
   if (effect === "check") return checkReadiness(cutover);
   if (effect === "force") return forceCutover(cutover);
@@ -202,7 +195,7 @@ function describeWait(
     : `${getSourceName(situation)} to stop changing the migrated data${lastChange}`;
 }
 
-function buildAbortedOutcome(situation: OperationSituation): OperationDecision["finalOutcome"] {
+function buildAbortedOutcome(situation: OperationSituation): OperationOutcome {
   const { spec } = situation.operation;
   const outcome = `This cluster is still a replica. If you made ${getSourceName(situation)} read-only, make it writable again.`;
   return spec.cancel === true
@@ -214,19 +207,13 @@ function buildAbortedOutcome(situation: OperationSituation): OperationDecision["
  * Ends the operation without the primary's confirmation, because a queued operation may be needed to restore
  * a primary.
  */
-const buildUnconfirmedOutcome = (
-  situation: OperationSituation,
-  reason: string,
-): OperationDecision["finalOutcome"] =>
+const buildUnconfirmedOutcome = (situation: OperationSituation, reason: string): OperationOutcome =>
   buildFailedOutcome(
     `The promotion was aborted while waiting for ${reason}. Wait at least ${PROMOTION_REQUEST_TTL_MS / 1_000} s, and make ${getSourceName(situation)} writable again only if status.replicaOf.state is Following.`,
   );
 
 /** Compares GTID sets, because one reading of the channel's state can look healthy when it is not. */
-async function checkReadiness({
-  situation,
-  sendToPrimary,
-}: CutoverContext): Promise<OperationDecision<Effect>> {
+async function checkReadiness({ situation, sendToPrimary }: CutoverContext): Promise<Decision> {
   const { outside, status: before } = await sendToPrimary({ do: WRITER_ACTION.queryExternal, check: true });
   const { obstacles = [], notes = [], open, gtids = "" } = outside ?? {};
   const { status, gtids: executed } = await sendToPrimary({
@@ -263,13 +250,10 @@ function describeMissing(source: string, executed: string): string[] {
   ];
 }
 
-async function forceCutover({
-  situation,
-  sendToPrimary,
-}: CutoverContext): Promise<OperationDecision<Effect>> {
+async function forceCutover({ situation, sendToPrimary }: CutoverContext): Promise<Decision> {
   const { members, operation, cluster, now } = situation;
   const source = getSourceName(situation);
-  const refused = (reason: string): OperationDecision<Effect> => ({
+  const refused = (reason: string): Decision => ({
     steps: buildStep("Skipped"),
     finalOutcome: buildRefusedOutcome(reason),
   });
@@ -281,11 +265,8 @@ async function forceCutover({
       `${source} is reachable and accepts writes. Use a planned promotion, which loses no data.`,
     );
   const site = { ...status, missingGtids: [status.missingGtids, outside?.gtids].join(",") };
-  const loss = describePossibleDataLoss(
-    { ...members.leader, executed: gtids, site },
-    { memberStatuses: [] },
-    now,
-  );
+  const leader = { ...members.leader, executed: gtids, site };
+  const loss = describePossibleDataLoss(leader, { memberStatuses: [] }, now);
   if (operation.spec.promote?.acceptDataLoss !== true) {
     const remedy = `Porpoise cannot keep ${source} read-only if it comes back. To proceed, retry with acceptDataLoss: true.`;
     return refused(`${cluster.metadata.name} can be promoted. Possible data loss: ${loss} ${remedy}`);

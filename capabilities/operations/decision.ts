@@ -12,7 +12,6 @@ import type { ObservedInstance } from "../core/cluster/instance";
 import type { ClusterMembers } from "../core/cluster/members/members";
 import { SITE_PHASE } from "../../api/wire/site";
 
-/** The observed state that is available to every operation type. */
 export interface OperationSituation {
   readonly operation: DefaultedOperation;
   readonly cluster: DefaultedCluster;
@@ -37,7 +36,6 @@ export interface OperationDecision<Effect = unknown> {
   readonly effect?: Effect;
   /** Ends the operation after the effect has been executed. */
   readonly finalOutcome?: OperationOutcome;
-  /** The instances that the rolling restart has to restart. */
   readonly instancesToRestart?: readonly string[];
   /** Agents from older releases have to be updated now. */
   readonly needsCurrentAgents?: true;
@@ -172,7 +170,6 @@ export function describeReadinessWait(
   return reason && `${instance.name} to become ready (${reason})`;
 }
 
-/** Returns a `waitsFor` phrase for the first of the instances that is not ready. */
 export const findReadinessWait = (
   instances: readonly ObservedInstance[],
   situation: OperationSituation,

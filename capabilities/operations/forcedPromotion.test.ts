@@ -29,6 +29,7 @@ const FORCED = { type: "promote", promote: { mode: "forced", acceptDataLoss: tru
 let harness: OperationTestHarness;
 
 const east = (): MySQLCluster => harness.kube.find<MySQLCluster>("MySQLCluster east/shop")!;
+const replicaStatus = () => harness.cluster().status?.replicaOf;
 const reportSiteStatus = (status: SiteReplicationStatus): void => {
   harness.agents.updateMember("shop-0", { site: status, executed: `${EAST_CLUSTER_ID}:1-7` });
 };
@@ -55,6 +56,11 @@ describe("a forced promotion", () => {
     await harness.reconcile();
   });
 
+  async function forcePromotion(name: string): Promise<void> {
+    harness.createOperation(name, FORCED);
+    await harness.reconcileTimes(2);
+  }
+
   function expectNothingDone(result: RegExp): void {
     expect(harness.status("act")).toMatchObject({ phase: "Failed", result: expect.stringMatching(result) });
     expect(readForcedDemotion(east())).toBeUndefined();
@@ -71,15 +77,13 @@ describe("a forced promotion", () => {
 
   test("is rejected while the source is reachable and accepts writes", async () => {
     eastAnswers();
-    harness.createOperation("act", FORCED);
-    await harness.reconcileTimes(2);
+    await forcePromotion("act");
     expectNothingDone(/^east\/shop is reachable, and its primary shop-1 accepts writes/);
   });
 
   test("is rejected while transactions arrive from a source that the controller cannot reach", async () => {
     reportSiteStatus({ ...SILENT, silentMs: 3_000 });
-    harness.createOperation("act", FORCED);
-    await harness.reconcileTimes(2);
+    await forcePromotion("act");
     expect(harness.getProgressMessage("act")).toBe(
       "Waiting for 12 s without any transaction from east/shop, to confirm that it is down.",
     );
@@ -91,13 +95,11 @@ describe("a forced promotion", () => {
   test("does not depose a cluster that does not allow this namespace or has a different cluster ID", async () => {
     const before = east();
     harness.kube.update(before, { spec: { trustedNamespaces: [] } });
-    harness.createOperation("act", FORCED);
-    await harness.reconcileTimes(2);
+    await forcePromotion("act");
     expectNothingDone(/does not allow namespace retail/);
     harness.kube.put(before);
     reportSiteStatus({ ...SILENT, writer: "cccccccc-0000-4000-8000-000000000001" });
-    harness.createOperation("again", FORCED);
-    await harness.reconcileTimes(2);
+    await forcePromotion("again");
     expect(harness.status("again").result).toMatch(/cluster ID c.+, but east\/shop has a different ID/);
     expect(readForcedDemotion(east())).toBeUndefined();
   });
@@ -126,8 +128,7 @@ describe("a forced promotion", () => {
     addRemoteCluster(harness, "north", NORTH);
     await arrange();
     if (isDeleted) await harness.kube.delete(buildRemoteClusterRef("east"));
-    harness.createOperation("act", FORCED);
-    await harness.reconcileTimes(2);
+    await forcePromotion("act");
     expect(harness.agents.requests).not.toContain("take shop-0");
     expect(harness.status("act")).toMatchObject({
       phase: "Failed",
@@ -139,8 +140,7 @@ describe("a forced promotion", () => {
     addRemoteCluster(harness, "stranger", NORTH);
     await annotate("stranger", ANNOTATION.forcedPromotion, `${EAST_CLUSTER_ID} 3`);
     await harness.kube.delete(buildRemoteClusterRef("east"));
-    harness.createOperation("act", FORCED);
-    await harness.reconcileTimes(2);
+    await forcePromotion("act");
     expect(harness.agents.requests).toContain("take shop-0");
     expect(harness.cluster().metadata.annotations?.[ANNOTATION.forcedPromotion]).toBe(`${EAST_CLUSTER_ID} 3`);
   });
@@ -207,28 +207,19 @@ describe("a cluster that was deposed", () => {
 
   test("rejoins, reports the discarded transactions, and loses the annotation once it has replicated the takeover", async () => {
     const taken = { epoch: 3, former: harness.cluster().status?.clusterId ?? "" };
-    harness.agents.onSiteCommand = () => ({
-      status: { phase: "writes", epoch: 3, taken },
-      gtids: "",
-      missing: 0,
-    });
+    const status: SiteReplicationStatus = { phase: "writes", epoch: 3, taken };
+    harness.agents.onSiteCommand = () => ({ status, gtids: "", missing: 0 });
     reportSiteStatus(RETURNS);
     await harness.reconcile();
     expect(harness.agents.requests).toContain("return shop-0");
-    expect(harness.cluster().status?.replicaOf).toMatchObject({ state: "Returning", source: "east/shop" });
+    expect(replicaStatus()).toMatchObject({ state: "Returning", source: "east/shop" });
     reportSiteStatus({ ...RETURNS, problem: "it cannot be undone" });
     await harness.reconcile();
-    expect(harness.cluster().status?.replicaOf).toMatchObject({
-      state: "Stalled",
-      message: "it cannot be undone",
-    });
+    expect(replicaStatus()).toMatchObject({ state: "Stalled", message: "it cannot be undone" });
     expect(harness.condition("Replicating")).toMatchObject({ status: "False", reason: "Broken" });
     reportSiteStatus({ phase: "follows", ...deposition, taken, givenUp: "2 transactions." });
     await harness.reconcileTimes(2);
     expect(readForcedDemotion(harness.cluster())).toBeUndefined();
-    expect(harness.cluster().status?.replicaOf).toMatchObject({
-      source: "east/shop",
-      givenUp: "2 transactions.",
-    });
+    expect(replicaStatus()).toMatchObject({ source: "east/shop", givenUp: "2 transactions." });
   });
 });

@@ -189,11 +189,8 @@ describe("a running operation on a paused cluster", () => {
     harness.applySpec({ paused: true });
     for (const [type, recorded] of Object.entries(betweenSteps)) {
       const before = { "shop-2.volume": "uid" };
-      harness.createOperation(type, {
-        type,
-        rebuild: { instances: ["shop-2", "shop-1"] },
-        cancel: true,
-      } as never);
+      const rebuild = { instances: ["shop-2", "shop-1"] };
+      harness.createOperation(type, { type, rebuild, cancel: true } as never);
       harness.kube.putStatus(harness.getOperation(type)!, { phase: "Running", steps: recorded, before });
     }
     await harness.reconcile();

@@ -100,12 +100,8 @@ class SlowClusterHarness extends OperationTestHarness {
       const found = this.agents.members.get(name)!;
       const configuration = { ...found.configuration!, voters };
       const bundle = bundles.get(name) ?? this.bundles.get(name) ?? { sha256: "first" };
-      this.agents.members.set(name, {
-        ...found,
-        configuration,
-        bundle,
-        memberId: this.memberIds.get(name) ?? "",
-      });
+      const memberId = this.memberIds.get(name) ?? "";
+      this.agents.members.set(name, { ...found, configuration, bundle, memberId });
       if (this.agentUpdates.get(name) === "silent") this.agents.members.delete(name);
     }
   }
@@ -124,20 +120,13 @@ const force = fc.boolean();
 
 type Event = (harness: SlowClusterHarness) => Promise<unknown> | void;
 
+const constantEvent = (name: string, event: Event) => fc.constant<[string, Event]>([name, event]);
+
 const events: fc.Arbitrary<[string, Event]> = fc.oneof(
-  { weight: 6, arbitrary: fc.constant<[string, Event]>(["run", (harness) => harness.reconcile()]) },
-  {
-    weight: 2,
-    arbitrary: fc.constant<[string, Event]>(["re-create pods", (harness) => harness.recreatePods()]),
-  },
-  {
-    weight: 2,
-    arbitrary: fc.constant<[string, Event]>(["advance agents", (harness) => harness.advanceAgents()]),
-  },
-  {
-    weight: 2,
-    arbitrary: fc.constant<[string, Event]>(["release", (harness) => harness.installNewRelease()]),
-  },
+  { weight: 6, arbitrary: constantEvent("run", (harness) => harness.reconcile()) },
+  { weight: 2, arbitrary: constantEvent("re-create pods", (harness) => harness.recreatePods()) },
+  { weight: 2, arbitrary: constantEvent("advance agents", (harness) => harness.advanceAgents()) },
+  { weight: 2, arbitrary: constantEvent("release", (harness) => harness.installNewRelease()) },
   {
     weight: 2,
     arbitrary: fc

@@ -25,12 +25,8 @@ function recreateInstance(name: string): void {
   putClaim(name, "new");
   harness.nowMs += 1_000;
   harness.syncStatefulSets();
-  harness.agents.updateMember(name, {
-    memberId: `${name}.2`,
-    ready: false,
-    mysqld: "cloning",
-    phase: "cloning",
-  });
+  const memberId = `${name}.2`;
+  harness.agents.updateMember(name, { memberId, ready: false, mysqld: "cloning", phase: "cloning" });
 }
 
 /** Simulates the leader replacing the old member with the new one. */

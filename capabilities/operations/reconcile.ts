@@ -39,7 +39,6 @@ import {
   type OperationStore,
 } from "./store";
 
-/** Advances the first unfinished operation, and marks the others as queued. */
 export async function reconcileOperations(
   context: ReconcileContext,
   dependencies: OperationDependencies,

@@ -54,10 +54,8 @@ async function handleSuspendedCluster(
     await failUnfinishedOperations(store, `Cluster ${cluster?.metadata.name ?? ""} is being deleted.`);
     return undefined;
   }
-  const waiting = await (cluster ? suspendOperations : suspendOrphanedOperations)(
-    { ...store, procedures },
-    waitsFor,
-  );
+  const suspend = cluster ? suspendOperations : suspendOrphanedOperations;
+  const waiting = await suspend({ ...store, procedures }, waitsFor);
   return waiting > 0 ? REQUEUE_BLOCKED_MS : undefined;
 }
 

@@ -109,11 +109,8 @@ test("reconfigure keeps a value that a GitOps tool wrote later, and names the to
     { manager: "argocd-controller", fieldsV1: { "f:spec": { "f:config": { "f:max-connections": {} } } } },
   ];
   const metadata = { ...stored.metadata, managedFields };
-  harness.kube.put({
-    ...stored,
-    metadata,
-    spec: { config: { ...config(), "max-connections": 120 } },
-  } as never);
+  const spec = { config: { ...config(), "max-connections": 120 } };
+  harness.kube.put({ ...stored, metadata, spec } as never);
   await harness.reconcile();
   expect(harness.status("tune").result).toBe(
     "argocd set spec.config.max-connections to 120 during the operation. Make the change through argocd instead. Reverted wait_timeout to (default).",

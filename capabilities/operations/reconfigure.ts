@@ -43,6 +43,7 @@ interface WriteConfig {
   /** Set for a rollback: the outcome once the previous values are restored. */
   readonly finalOutcome?: OperationOutcome;
 }
+type Decision = OperationDecision<WriteConfig>;
 
 interface Facts extends OptionTrialFacts {
   /** The GitOps tool, if any, that manages an option which was overwritten during the operation. */
@@ -88,7 +89,7 @@ export const reconfigureProcedure: OperationProcedure<Facts, WriteConfig> = {
   applyEffect: writeConfig,
 };
 
-function decideNext(situation: ReconfigureSituation): OperationDecision<WriteConfig> {
+function decideNext(situation: ReconfigureSituation): Decision {
   const rollbackStep = findRecordedStep(situation, ROLLBACK_STEP);
   if (rollbackStep) return resumeRollback(situation, rollbackStep.message ?? "");
   const [changed] = listDifferingOptions(situation);
@@ -102,7 +103,7 @@ function decideNext(situation: ReconfigureSituation): OperationDecision<WriteCon
 }
 
 /** The last writer wins, so an overwritten option is not reverted. */
-function failAsOverwritten(situation: ReconfigureSituation, option: string): OperationDecision<WriteConfig> {
+function failAsOverwritten(situation: ReconfigureSituation, option: string): Decision {
   const { gitOpsManager } = situation;
   const current = getCurrentConfig(situation)[option];
   const change =
@@ -114,10 +115,7 @@ function failAsOverwritten(situation: ReconfigureSituation, option: string): Ope
   return rollBack(situation, buildSteps("Succeeded", "Failed", "Skipped"), outcome);
 }
 
-function waitOrRollBack(
-  situation: ReconfigureSituation,
-  blocker: ReconfigureBlocker,
-): OperationDecision<WriteConfig> {
+function waitOrRollBack(situation: ReconfigureSituation, blocker: ReconfigureBlocker): Decision {
   const isOnline = blocker.stage === "online";
   const isRefused = "rejection" in blocker;
   const phase = isRefused ? "Failed" : "Running";
@@ -126,7 +124,7 @@ function waitOrRollBack(
   return rollBack(situation, current, buildFailedOutcome(`${blocker.rejection.replace(/\.$/, "")}.`));
 }
 
-function reportSuccess(situation: ReconfigureSituation): OperationDecision<WriteConfig> {
+function reportSuccess(situation: ReconfigureSituation): Decision {
   const hadRestarts = findRecordedStep(situation, RESTART_STEP)?.phase === "Running";
   const each = Object.entries(getRequestedConfig(situation)).map(
     ([key, value]) => `${key} ${describeValue(getPreviousValue(situation, key))} -> ${value}`,
@@ -185,7 +183,7 @@ function rollBack(
   situation: OperationSituation,
   current: readonly OperationStepState[],
   finalOutcome: OperationOutcome,
-): OperationDecision<WriteConfig> {
+): Decision {
   const config = buildRollbackPatch(situation);
   const options = Object.entries(config);
   if (options.length === 0) return { steps: current, finalOutcome };
@@ -198,7 +196,7 @@ function rollBack(
 }
 
 /** Resumes a rollback that a controller restart interrupted. */
-function resumeRollback(situation: OperationSituation, result: string): OperationDecision<WriteConfig> {
+function resumeRollback(situation: OperationSituation, result: string): Decision {
   const { steps: current = [] } = situation.operation.status ?? {};
   const finalOutcome =
     situation.operation.spec.cancel === true ? buildCancelledOutcome(result) : buildFailedOutcome(result);
@@ -213,7 +211,7 @@ async function writeConfig(
   context: ReconcileContext,
   { operation }: ReconfigureSituation,
   { config, finalOutcome }: WriteConfig,
-): Promise<OperationDecision<WriteConfig> | undefined> {
+): Promise<Decision | undefined> {
   try {
     await patchClusterSpec(context, { config });
     return (

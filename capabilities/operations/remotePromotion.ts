@@ -35,10 +35,8 @@ export const remotePromotionProcedure: OperationProcedure<object, "request" | "s
         };
   },
   decideNext(situation) {
-    const [{ name, namespace }, source] = [
-      situation.cluster.metadata,
-      getPreOperationValue(situation, SOURCE_KEY),
-    ];
+    const { name, namespace } = situation.cluster.metadata;
+    const source = getPreOperationValue(situation, SOURCE_KEY);
     if (acceptsWrites(situation))
       return {
         steps: buildStep("Succeeded"),

@@ -63,10 +63,8 @@ test("unfence does not claim that a removed instance is ready", async () => {
 
 test("restart does not claim to have restarted a removed instance", () => {
   const status = { before: { "shop-3": "pod-uid" }, steps: [{ name: "restart shop-3", phase: "Pending" }] };
-  const { finalOutcome } = restartProcedure.decideNext({
-    operation: { spec: {}, status },
-    instances: [],
-  } as never);
+  const situation = { operation: { spec: {}, status }, instances: [] };
+  const { finalOutcome } = restartProcedure.decideNext(situation as never);
   expect(finalOutcome?.result).toBe("Restarted no instance. No longer in the cluster: shop-3.");
 });
 
@@ -81,11 +79,8 @@ test.each([
   ];
   const status = { before: { ...restarted, "shop-3": "old" }, steps };
   const operation = { spec: { restart: { instances } }, status };
-  const { finalOutcome } = restartProcedure.decideNext({
-    operation,
-    instances: [{ name: "shop-2" }],
-    members: {},
-  } as never);
+  const situation = { operation, instances: [{ name: "shop-2" }], members: {} };
+  const { finalOutcome } = restartProcedure.decideNext(situation as never);
   expect(finalOutcome?.phase).toBe(phase);
 });
 

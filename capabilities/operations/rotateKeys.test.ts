@@ -14,11 +14,8 @@ function buildSituation(
   { annotation, uids = ["a", "b"] }: { annotation?: string; uids?: readonly string[] },
   ...keyrings: readonly KeyringStatus[]
 ): OperationSituation {
-  const cluster = buildSampleCluster({
-    instances: 2,
-    witness: {},
-    encryption: { keyring: { secretName: "vault" } },
-  });
+  const encryption = { keyring: { secretName: "vault" } };
+  const cluster = buildSampleCluster({ instances: 2, witness: {}, encryption });
   const annotations = annotation === undefined ? {} : { "porpoise.dev/rotate": annotation };
   const instances = keyrings.map((keyring, at) => ({
     name: `shop-${at}`,

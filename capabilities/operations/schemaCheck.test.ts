@@ -21,6 +21,10 @@ async function startOperation(name = "up", checkOnly = true): Promise<void> {
   await harness.reconcileTimes(2);
 }
 
+function expectOutcome(phase: string, result: unknown): void {
+  expect(harness.status("up")).toMatchObject({ phase, result });
+}
+
 async function edit(spec: MySQLClusterSpec): Promise<void> {
   await harness.reconcileSpec({ ...harness.cluster().spec, ...spec });
 }
@@ -56,10 +60,7 @@ test("a match of the text search is only a warning when the new version accepts 
   harness.agents.upgradeFindings = [SUSPECT];
   await startOperation();
   await finishCheck();
-  expect(harness.status("up")).toMatchObject({
-    phase: "Succeeded",
-    result: expect.stringContaining("shop.help"),
-  });
+  expectOutcome("Succeeded", expect.stringContaining("shop.help"));
 });
 
 test("a replica cluster runs no Job, says so, and is blocked by the text search", async () => {
@@ -67,29 +68,18 @@ test("a replica cluster runs no Job, says so, and is blocked by the text search"
   harness.agents.upgradeFindings = [SUSPECT];
   await startOperation();
   expect(harness.jobs()).toEqual([]);
-  expect(harness.status("up")).toMatchObject({
-    phase: "Failed",
-    result: expect.stringMatching(/shop\.help.*replica cluster/),
-  });
+  expectOutcome("Failed", expect.stringMatching(/shop\.help.*replica cluster/));
 });
 
 test.each([
-  {
-    name: "an error",
-    message: { error: "mysqld did not start" },
-    code: 1,
-    expectedMessage: "mysqld did not start",
-  },
-  { name: "a malformed result", message: {}, code: 0, expectedMessage: "its result is invalid" },
-])("a Job that ends with $name blocks the upgrade", async ({ message, code, expectedMessage }) => {
+  { name: "an error", message: { error: "mysqld did not start" }, code: 1, cause: "mysqld did not start" },
+  { name: "a malformed result", message: {}, code: 0, cause: "its result is invalid" },
+])("a Job that ends with $name blocks the upgrade", async ({ message, code, cause }) => {
   await startOperation("up", false);
   harness.startJobs();
   harness.finishJob(harness.jobs()[0].metadata.name, message, code);
   await harness.reconcile();
-  expect(harness.status("up")).toMatchObject({
-    phase: "Failed",
-    result: expect.stringContaining(expectedMessage),
-  });
+  expectOutcome("Failed", expect.stringContaining(cause));
   expect(harness.kube.all("MySQLUser")).toEqual([]);
 });
 
@@ -103,10 +93,7 @@ test("an image that cannot be pulled fails the operation after five minutes", as
   harness.nowMs += 300_000;
   await harness.reconcile();
   expect(harness.jobs()).toEqual([]);
-  expect(harness.status("up")).toMatchObject({
-    phase: "Failed",
-    result: expect.stringContaining("no such image"),
-  });
+  expectOutcome("Failed", expect.stringContaining("no such image"));
 });
 
 test("a cancellation removes the Job and its account", async () => {
@@ -114,11 +101,8 @@ test("a cancellation removes the Job and its account", async () => {
   harness.cancel("up");
   await harness.reconcile();
   harness.kube.collectGarbage();
-  expect([harness.status("up").phase, harness.jobs(), harness.kube.all("MySQLUser")]).toEqual([
-    "Cancelled",
-    [],
-    [],
-  ]);
+  expect(harness.status("up").phase).toBe("Cancelled");
+  expect([harness.jobs(), harness.kube.all("MySQLUser")]).toEqual([[], []]);
 });
 
 test("an operation that validation refuses starts no Job", async () => {

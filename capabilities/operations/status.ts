@@ -40,7 +40,6 @@ export interface OperationOutcome {
 export const MAX_STEP_MESSAGE_LENGTH = 1_000;
 const FINAL_PHASES = ["Succeeded", "Failed", "Cancelled"];
 
-/** Applies the schema's defaults. */
 export function normaliseOperation(operation: MySQLOperation): DefaultedOperation {
   return { ...operation, spec: applyOperationDefaults(operation.spec) };
 }
@@ -94,11 +93,8 @@ export function buildQueuedOperationStatus(
   waitsFor: string,
   now: Date,
 ): OperationStatus {
-  const conditions = buildProgressConditions(
-    status,
-    { reason: "Queued", message: `Waiting for ${waitsFor}.` },
-    now,
-  );
+  const message = `Waiting for ${waitsFor}.`;
+  const conditions = buildProgressConditions(status, { reason: "Queued", message }, now);
   return { ...status, phase: "Queued", observedGeneration: metadata.generation, conditions };
 }
 

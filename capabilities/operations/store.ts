@@ -96,7 +96,6 @@ export async function markOperationQueued(
   if (isNew) await emitRecordEvent(store, operation, "Queued", `Waiting for ${waitsFor}.`);
 }
 
-/** Stores the outcome, emits an event and stops tracking the operation. */
 export async function finishOperation(
   store: OperationStore,
   operation: DefaultedOperation,

@@ -64,11 +64,8 @@ async function suspendRunningOperation(
   const canEnd = store.procedures[spec.type]?.canEndImmediately(status) === true;
   if (!shouldEnd || !canEnd) {
     const waitsFor = shouldEnd ? `${blocker}, so that a partly completed step can finish` : blocker;
-    await writeRecordStatus(
-      store,
-      operation,
-      updateOperationSteps(status, steps, { now: store.now, waitsFor }),
-    );
+    const updated = updateOperationSteps(status, steps, { now: store.now, waitsFor });
+    await writeRecordStatus(store, operation, updated);
   } else if (spec.cancel === true) {
     const done = steps.filter(({ phase }) => phase === "Succeeded").length;
     const result = `Cancelled after completing ${done} of ${formatCount(steps.length, "step")}.`;

@@ -65,11 +65,8 @@ test("a switchover that the agent rejects fails with the agent's reason", async 
     phase: "Failed",
     result: "shop-2 lags by 12.3 s; writers would wait for as long (limit 2.0 s).",
   });
-  expect(harness.status("act").conditions?.[1]).toMatchObject({
-    type: "Failed",
-    status: "True",
-    reason: "Refused",
-  });
+  const condition = harness.status("act").conditions?.[1];
+  expect(condition).toMatchObject({ type: "Failed", status: "True", reason: "Refused" });
   expect(harness.steps("act")).toEqual(["hand over Failed", "open Skipped"]);
   expect(harness.events("Failed")).toHaveLength(1);
 });

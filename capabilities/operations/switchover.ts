@@ -38,6 +38,7 @@ interface Transfer {
   readonly from: ObservedInstance;
   readonly to?: string;
 }
+type Decision = OperationDecision<Transfer>;
 
 export const switchoverProcedure: OperationProcedure<object, Transfer> = {
   begin({ members: { leader } }) {
@@ -66,7 +67,7 @@ export const switchoverProcedure: OperationProcedure<object, Transfer> = {
   },
 };
 
-function decide(situation: OperationSituation): OperationDecision<Transfer> {
+function decide(situation: OperationSituation): Decision {
   const { writer } = situation.members;
   if (writer && wasElectedAfterTerm(writer, getPreOperationValue(situation, "term")))
     return evaluateNewPrimary(situation, writer);
@@ -93,7 +94,7 @@ function isTransferInProgress(situation: OperationSituation): boolean {
   return wasRequested && measureMsSinceRequest(situation) < TRANSFER_TIMEOUT_MS;
 }
 
-function awaitNewPrimary(situation: OperationSituation, primary: MemberStatus): OperationDecision<Transfer> {
+function awaitNewPrimary(situation: OperationSituation, primary: MemberStatus): Decision {
   const waiting = {
     steps: buildSteps("Succeeded", "Running", getInterruptedWork(situation)),
     waitsFor: "a new primary",
@@ -103,7 +104,7 @@ function awaitNewPrimary(situation: OperationSituation, primary: MemberStatus): 
   return { ...waiting, finalOutcome: buildFailedOutcome(result) };
 }
 
-function planTransfer(situation: OperationSituation, primary: MemberStatus): OperationDecision<Transfer> {
+function planTransfer(situation: OperationSituation, primary: MemberStatus): Decision {
   const leader = situation.instances.find(({ name }) => name === primary.name);
   if (!leader)
     return { steps: buildSteps("Running", "Pending"), waitsFor: `the pod of ${primary.name} to be found` };
@@ -125,10 +126,7 @@ function buildSteps(transfer: StepPhase, open: StepPhase, message?: string): rea
 }
 
 /** The new primary may differ from the requested target, for example if the target crashed. */
-function evaluateNewPrimary(
-  situation: OperationSituation,
-  primary: MemberStatus,
-): OperationDecision<Transfer> {
+function evaluateNewPrimary(situation: OperationSituation, primary: MemberStatus): Decision {
   const from = getPreOperationValue(situation, "primary") ?? "";
   const { to } = situation.operation.spec.switchover ?? {};
   const isExpected = to === undefined ? primary.name !== from : primary.name === to;
@@ -182,10 +180,7 @@ async function requestTransfer(
   }
 }
 
-function handleTransferResult(
-  situation: OperationSituation,
-  response: TransferResult,
-): OperationDecision<Transfer> {
+function handleTransferResult(situation: OperationSituation, response: TransferResult): Decision {
   if (response.accepted) {
     const message =
       response.interruptedWork === undefined ? undefined : `Interrupted: ${response.interruptedWork}`;

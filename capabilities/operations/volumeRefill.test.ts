@@ -52,11 +52,8 @@ function joinNewMember(): void {
   const { metadata } = harness.kube.find(CLAIM) ?? {
     metadata: { name: "data-shop-2-0", namespace: "retail" },
   };
-  harness.kube.put({
-    apiVersion: "v1",
-    kind: "PersistentVolumeClaim",
-    metadata: { ...metadata, uid: "new" },
-  });
+  const claim = { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { ...metadata, uid: "new" } };
+  harness.kube.put(claim);
   const voters = ["shop-0.1", "shop-1.1", "shop-2.2"];
   const { configuration } = harness.agents.members.get("shop-0")!;
   for (const [name, member] of [

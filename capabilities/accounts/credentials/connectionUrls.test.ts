@@ -107,7 +107,6 @@ test("adds node-url to a Secret from an earlier release, unless its uri was cust
 
 const KEYS = ["host", "uri", "node-url", "jdbc-url"];
 
-/** Returns the distinct hosts in the app Secret. */
 const readSecretHosts = (harness: ClusterTestHarness) => {
   const secret = harness.kube.find<Secret>("Secret retail/shop-app");
   const hosts = KEYS.map(

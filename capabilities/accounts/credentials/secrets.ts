@@ -29,7 +29,6 @@ export function buildSystemSecretValues(
   };
 }
 
-/** The app Secret holds everything that an application needs to connect. */
 export function buildAppSecretValues(
   { host, port, replicasHost }: ApplicationAddress,
   login: ApplicationLogin,

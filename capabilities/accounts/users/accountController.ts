@@ -134,14 +134,12 @@ export class AccountController {
     trim: trimToUserLabel,
   };
 
-  /** Handles an object from a watch or a list. */
   onChanged(object: KubeObject): void {
     if (object.kind === "Secret") return this.handleSecretEvent(object);
     this.resources.upsert(object as AccountResource);
     if (this.hasChanged(object)) this.enqueue(getRecordClusterKey(object as AccountResource));
   }
 
-  /** Handles a deleted object. */
   onDeleted(object: KubeObject): void {
     if (object.kind === "Secret") return this.handleSecretEvent(object, true);
     this.resources.remove(object as AccountResource);

@@ -14,7 +14,6 @@ export const ACCOUNT_FAILURE_REQUEUE_MS = 10_000;
 export class AccountBatchRunner {
   private readonly failures = new Map<string, string>();
 
-  /** `reportFailure` writes a failure to the resource's status. */
   constructor(
     private readonly reportFailure: (object: AccountResource, failure: AccountApiFailure) => Promise<void>,
     private readonly log?: ControllerLogger,

@@ -36,12 +36,8 @@ test("batches changes by pausing for five times the duration of a reconcile", as
   });
   for (let at = 0; at < COUNT; at += 1) {
     const metadata = { name: `d${at}`, namespace: "retail", uid: `u${at}`, generation: 1, finalizers: [] };
-    const object = {
-      apiVersion: "porpoise.dev/v1",
-      kind: "MySQLDatabase",
-      metadata,
-      spec: { cluster: "shop" },
-    };
+    const spec = { cluster: "shop" };
+    const object = { apiVersion: "porpoise.dev/v1", kind: "MySQLDatabase", metadata, spec };
     kube.put(object);
     declared.onChanged(object);
     await sleep(RECONCILE_MS / 2);

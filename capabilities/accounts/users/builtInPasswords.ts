@@ -37,10 +37,8 @@ export async function rotateBuiltInPasswords(
   );
   const logins = await Promise.all(
     loginSecrets.map(async (secret) => {
-      const login = await rotateLogin(context, secret, {
-        isInMysql,
-        previousPassword: tracker.getPreviousPassword(secret, uid),
-      });
+      const previousPassword = tracker.getPreviousPassword(secret, uid);
+      const login = await rotateLogin(context, secret, { isInMysql, previousPassword });
       tracker.remember(secret, uid);
       return login;
     }),
@@ -99,13 +97,8 @@ async function rotateLogin(
     return undefined;
   }
   const currentRecord = updatePasswordRecord(currentPassword, stored, { now, overlapMs });
-  return applyRotationStep(context, secret, {
-    ...history,
-    currentPassword,
-    currentRecord,
-    intervalMs,
-    overlapMs,
-  });
+  const input = { ...history, currentPassword, currentRecord, intervalMs, overlapMs };
+  return applyRotationStep(context, secret, input);
 }
 
 interface RotationInput extends LoginHistory {
@@ -119,15 +112,9 @@ interface RotationInput extends LoginHistory {
 async function applyRotationStep(
   context: ReconcileContext,
   secret: Secret,
-  {
-    isInMysql,
-    previousPassword,
-    currentPassword,
-    currentRecord,
-    intervalMs = Infinity,
-    overlapMs,
-  }: RotationInput,
+  input: RotationInput,
 ): Promise<DesiredLogin> {
+  const { isInMysql, currentPassword, currentRecord, intervalMs = Infinity, overlapMs } = input;
   const { now, cluster } = context;
   const { password, next, record } = advancePasswordRotation(
     {
@@ -151,15 +138,10 @@ async function applyRotationStep(
     [PASSWORD_HASHES_KEY]: JSON.stringify(record),
     [NEXT_PASSWORD_KEY]: next,
   });
-  if (password !== currentPassword || previousPassword !== undefined)
-    await emitRotationEvent(
-      context,
-      describePasswordChange(secret.metadata.name, {
-        until: record.until,
-        wasDeleted: previousPassword !== undefined,
-      }),
-    );
   const { name } = secret.metadata;
+  const wasDeleted = input.previousPassword !== undefined;
+  if (password !== currentPassword || wasDeleted)
+    await emitRotationEvent(context, describePasswordChange(name, { until: record.until, wasDeleted }));
   return { owner: `Secret ${name}`, name: decodeSecretValue(secret, "username"), hashes: record.hashes };
 }
 

@@ -90,11 +90,8 @@ async function issueIfDue(
   const validity = isGood && found ? found : computeValidityFromMs(lifeMs, now);
   const names = { commonName, dnsNames: [dnsName(user)], usages: ["client"] as const };
   const pair = isGood ? existing : await issueCertificate(signer, { ...names, ...validity });
-  await writeUserSecret(kube, target, {
-    "tls.crt": pair.certificate,
-    "tls.key": pair.key,
-    "ca.crt": caBundle,
-  });
+  const values = { "tls.crt": pair.certificate, "tls.key": pair.key, "ca.crt": caBundle };
+  await writeUserSecret(kube, target, values);
   return { subject: `/CN=${commonName}`, renewAtMs: validity.notAfter.getTime() - renewBeforeMs };
 }
 

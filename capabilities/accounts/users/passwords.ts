@@ -81,7 +81,6 @@ export function updatePasswordRecord(
   return { hashes: [hash, current], changedAt, until };
 }
 
-/** The password-related contents of an account's Secret. */
 export interface ObservedPasswordState {
   /** The desired password, from the user's own Secret or the `password` key. */
   readonly desiredPassword: string;

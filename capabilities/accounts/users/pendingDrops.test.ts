@@ -90,10 +90,8 @@ test("keeps the MySQLUser and reports the error if the drop cannot be recorded",
   expect(harness.describeStatus("MySQLUser retail/late")).toMatch(/^Deleting: .*denied by a rule/);
   harness.kube.patch = patch;
   await harness.reconcile();
-  expect([harness.find("MySQLUser retail/late"), readPendingAccountDrops(secret()).length]).toEqual([
-    undefined,
-    1,
-  ]);
+  expect(harness.find("MySQLUser retail/late")).toBeUndefined();
+  expect(readPendingAccountDrops(secret())).toHaveLength(1);
 });
 
 test("does not write to a user-managed system Secret, and warns that the account remains", async () => {

@@ -8,10 +8,8 @@ test("converts policy durations to days, and an empty policy to undefined", () =
     lifetimeDays: 180,
     lockDays: 2,
   });
-  expect([buildPasswordPolicy({ policy: {} }), buildPasswordPolicy(undefined)]).toEqual([
-    undefined,
-    undefined,
-  ]);
+  expect(buildPasswordPolicy({ policy: {} })).toBeUndefined();
+  expect(buildPasswordPolicy(undefined)).toBeUndefined();
 });
 
 test("a generated password has the configured length and symbols, and starts with a letter", () => {

@@ -28,7 +28,6 @@ export const PROXY_PASSWORD_PROPAGATION_MS = 150_000;
 /** How long a manually replaced password is kept. All members apply the new one within this time. */
 const PREVIOUS_PASSWORD_RETENTION_MS = 300_000;
 
-/** An account's login, as read from its Secrets. */
 export interface ProxyLogin {
   readonly name: string;
   /** The current password, and the next one during a rotation. */
@@ -112,7 +111,6 @@ export class ProxyAccountPublisher {
     );
   }
 
-  /** Brings the `<cluster>-proxy` Secret up to date. */
   async publish(cluster: MySQLCluster, declared: readonly ProxyLogin[]): Promise<void> {
     const { name, namespace = "" } = cluster.metadata;
     const key = `${namespace}/${name}`;

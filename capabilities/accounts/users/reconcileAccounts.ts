@@ -65,13 +65,11 @@ import { buildReplicatedOutcome } from "./replicatedOutcome";
 export interface AccountReconcileDependencies extends AccountSyncDependencies, ReplicatedAccountDependencies {
   readonly agents: AccountSyncDependencies["agents"] & ReplicatedAccountDependencies["agents"];
   readonly validators: AccountResourceValidators;
-  /** Brings a user's Secrets up to date. */
   prepareSecrets(
     user: UserResource,
     access: ClusterAccountContext,
     replicated?: ReplicatedLogin,
   ): Promise<UserSecretsResult>;
-  /** Returns true if the user's Secrets are known to be up to date. */
   areSecretsCurrent(user: UserResource, access: ClusterAccountContext): boolean;
   /** Gives the logins to every member and proxy, before the accounts are created. */
   distributeLogins(access: ClusterAccountContext, accounts: readonly UserWithSecrets[]): Promise<void>;
@@ -79,7 +77,6 @@ export interface AccountReconcileDependencies extends AccountSyncDependencies, R
   onHashesApplied(user: UserResource, hashes: readonly string[]): void;
   /** Receives the primary's report. */
   onReport(report: AccountsReport): void;
-  /** Receives an object that has just been written. */
   onStored(object: AccountResource, supersededVersion: string | undefined): void;
   /** Returns true the first time that a drift correction is seen. */
   isNewCorrection(object: AccountResource, at: string): boolean;
@@ -105,16 +102,10 @@ export async function reconcileClusterAccounts(
   snapshot: ClusterAccountsSnapshot,
 ): Promise<ReconcileResult | undefined> {
   const { objects, cluster, access, isReplicated, now } = snapshot;
+  const { validators } = dependencies;
   const leftToSource = new Set(objects.filter((one) => isDeletedOnReplica(one, access)));
-  const {
-    blocked,
-    toSync: found,
-    toRelease,
-  } = classifyAccountResources(
-    objects.filter((one) => !leftToSource.has(one)),
-    cluster,
-    dependencies.validators,
-  );
+  const owned = objects.filter((one) => !leftToSource.has(one));
+  const { blocked, toSync: found, toRelease } = classifyAccountResources(owned, cluster, validators);
   const runner = new AccountBatchRunner(
     (object, failure) => reportFailure(dependencies, object, { failure, now }),
     dependencies.log,
@@ -205,10 +196,8 @@ async function applyResources(
   const states =
     "report" in syncResult ? indexStates(syncResult.report) : new Map<string, DeclaredObjectState>();
   await runner.runEach(toSync, async (object) => {
-    const [login, state] = [
-      secretsResults.get(getAccountResourceKey(object)),
-      states.get(getAccountResourceKey(object)),
-    ];
+    const login = secretsResults.get(getAccountResourceKey(object));
+    const state = states.get(getAccountResourceKey(object));
     const outcome = decideOutcome(syncResult, object, { login, state });
     if (outcome) await applyResult(dependencies, object, { outcome, now, login, state });
   });
@@ -343,13 +332,9 @@ function readOutcomeFromReport(
   if (login && "reason" in login && shouldExistInMysql(object))
     return buildPendingOutcome(object, login.reason, login.message);
   if (state) return buildOutcomeFromAgentState(object, state);
-  return waitsFor === undefined
-    ? undefined
-    : buildPendingOutcome(
-        object,
-        "ClusterUnavailable",
-        `The primary cannot apply this change yet: ${waitsFor}.${formatRetainPolicyHint(object)}`,
-      );
+  if (waitsFor === undefined) return undefined;
+  const message = `The primary cannot apply this change yet: ${waitsFor}.${formatRetainPolicyHint(object)}`;
+  return buildPendingOutcome(object, "ClusterUnavailable", message);
 }
 
 /** Indexes the report by resource key. A linear search would take seconds for thousands of resources. */
@@ -376,13 +361,10 @@ async function applyResult(
   if (isUserResource(object) && hasPasswords(state) && login && "record" in login)
     dependencies.onHashesApplied(object, login.record.hashes);
   const { corrected } = state ?? {};
-  if (corrected && dependencies.isNewCorrection(object, corrected.at))
-    await emitEvent(
-      dependencies,
-      object,
-      "Reverted",
-      `Reverted a manual change in MySQL to match the spec: ${corrected.what}.`,
-    );
+  if (corrected && dependencies.isNewCorrection(object, corrected.at)) {
+    const message = `Reverted a manual change in MySQL to match the spec: ${corrected.what}.`;
+    await emitEvent(dependencies, object, "Reverted", message);
+  }
   const isGone = object.metadata.deletionTimestamp !== undefined && state?.state === "absent";
   await (isGone
     ? finishDeletion(dependencies, object, state.why)
@@ -412,17 +394,11 @@ async function finishDeletion(
 }
 
 const emitEvent = (
-  dependencies: AccountReconcileDependencies,
+  { kube, log }: AccountReconcileDependencies,
   object: AccountResource,
   reason: EventReason,
   message: string,
-): Promise<void> =>
-  emitRecordEvent(
-    { kube: dependencies.kube, now: new Date(), ...(dependencies.log && { log: dependencies.log }) },
-    object,
-    reason,
-    message,
-  );
+): Promise<void> => emitRecordEvent({ kube, now: new Date(), ...(log && { log }) }, object, reason, message);
 
 async function updateStatus(
   dependencies: AccountReconcileDependencies,

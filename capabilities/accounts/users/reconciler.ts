@@ -31,7 +31,6 @@ import type { ReconcileContext } from "../../core/reconciler/context";
 import { isReplicaPhase } from "../../core/lookups/siteClients";
 
 export interface LeaderAgentAccess {
-  /** The instance name. */
   readonly name: string;
   /** Changes with each election, which triggers an account reconcile. */
   readonly leadership: string;
@@ -91,12 +90,8 @@ export class ClusterAccountRegistry {
     const before = this.contexts.get(cluster);
     this.contexts.set(cluster, access);
     if (fingerprintContext(before) !== fingerprintContext(access)) this.onChange(cluster);
-    if (
-      access.peerCluster !== undefined &&
-      access.peerCluster !== before?.peerCluster &&
-      this.contexts.has(access.peerCluster)
-    )
-      this.onChange(access.peerCluster);
+    const peer = access.peerCluster;
+    if (peer !== undefined && peer !== before?.peerCluster && this.contexts.has(peer)) this.onChange(peer);
   }
 
   /** Whether a cluster in this Kubernetes cluster last had this one as its source. */
@@ -125,33 +120,12 @@ export class ClusterAccountRegistry {
 
 /** Serialises the fields whose change requires an immediate reconcile. */
 function fingerprintContext(access: ClusterAccountContext | undefined): string {
-  const {
-    leader,
-    members,
-    caBundle,
-    host,
-    port,
-    policy,
-    logins,
-    pendingDrops,
-    proxySecretVersions,
-    behindRouter,
-  } = access ?? {};
+  const { leader, members, caBundle, host, port, splitAddress } = access ?? {};
+  const { policy, logins, pendingDrops, proxySecretVersions, behindRouter } = access ?? {};
   const agents = [leader?.address.ip, leader?.leadership, members];
   const site = [access?.source, access?.peerCluster, access?.loginKey];
-  return JSON.stringify([
-    ...agents,
-    ...site,
-    caBundle,
-    host,
-    port,
-    access?.splitAddress,
-    policy,
-    logins,
-    pendingDrops,
-    proxySecretVersions,
-    behindRouter,
-  ]);
+  const settings = [policy, logins, pendingDrops, proxySecretVersions, behindRouter];
+  return JSON.stringify([...agents, ...site, caBundle, host, port, splitAddress, ...settings]);
 }
 
 export const createAccountAccessReconciler = (registry: ClusterAccountRegistry): Reconciler => ({
@@ -167,11 +141,9 @@ export const createAccountAccessReconciler = (registry: ClusterAccountRegistry):
     const pendingDrops = readPendingAccountDrops(
       context.secrets.get(resourceNames.systemSecret(context.name)),
     );
+    const host = context.observed.applicationHost ?? (await readApplicationHost(context));
     registry.update(key, {
-      ...buildAccountContext(
-        context,
-        context.observed.applicationHost ?? (await readApplicationHost(context)),
-      ),
+      ...buildAccountContext(context, host),
       ...describeSiteRole(context),
       ...(pendingDrops.length > 0 && { pendingDrops }),
       ...(policy && { policy }),
@@ -221,12 +193,6 @@ function buildAccountContext(context: ReconcileContext, host: string): ClusterAc
   const members = instances.flatMap((one) =>
     one.member === undefined || one.kind === "witness" ? [] : (getAgentAddress(context, one) ?? []),
   );
-  return {
-    caBundle,
-    host,
-    port,
-    splitAddress,
-    members,
-    leader: { name: writer.name, leadership: getLeadershipKey(writer), address, credentials, clusterId },
-  };
+  const leader = { name: writer.name, leadership: getLeadershipKey(writer), address, credentials, clusterId };
+  return { caBundle, host, port, splitAddress, members, leader };
 }

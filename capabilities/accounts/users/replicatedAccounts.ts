@@ -35,7 +35,6 @@ export interface ReplicatedAccountDependencies {
 }
 
 export interface ReplicatedResource {
-  /** The name of the source cluster. */
   readonly source: string;
   /** This cluster has been promoted, so the resource is applied from now on. */
   readonly isPromoted: boolean;
@@ -82,12 +81,8 @@ export async function observeReplicatedAccounts(
     const name = getSourceName(object) ?? "";
     const source = sources.get(name) ?? (await resolveAccountSource(dependencies, cluster, name));
     sources.set(name, source);
-    const { login, ...observed } = interpretInspection(object, inspection, {
-      cluster,
-      declaredKeys,
-      handover,
-      source,
-    });
+    const context = { cluster, declaredKeys, handover, source };
+    const { login, ...observed } = interpretInspection(object, inspection, context);
     const ageMs = now.getTime() - Date.parse(object.metadata.creationTimestamp ?? "");
     const isPasswordPending = !observed.isPromoted && (!access.leader || ageMs < COUNTERPART_WAIT_MS);
     replicated.set(getAccountResourceKey(object), {

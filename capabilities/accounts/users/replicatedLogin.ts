@@ -8,7 +8,6 @@ import {
   type PasswordRotationState,
 } from "./passwords";
 
-/** What is known about the replicated account. */
 export interface ReplicatedLogin {
   readonly hashes?: readonly string[];
   /** The Secret may store `hashes` even if it has none of their passwords. */

@@ -12,7 +12,6 @@ export class AccountResourceCache {
    */
   private readonly supersededVersions = new Map<string, string>();
 
-  /** Stores an object that the controller has just written. */
   recordWrite(object: AccountResource, supersededVersion: string | undefined): void {
     if (supersededVersion !== undefined)
       this.supersededVersions.set(getAccountResourceKey(object), supersededVersion);
@@ -40,7 +39,6 @@ export class AccountResourceCache {
     if (clusterKeys?.size === 0) this.byCluster.delete(cluster);
   }
 
-  /** Replaces all cached objects of one kind. */
   replace(kind: AccountResource["kind"], objects: readonly AccountResource[]): void {
     const presentKeys = new Set(objects.map(getAccountResourceKey));
     for (const [key, object] of this.objects)

@@ -93,7 +93,6 @@ export const getConnectionSecretName = ({ metadata }: Pick<MySQLUser, "metadata"
 export const PASSWORD_HASHES_KEY = "password-hashes";
 export const NEXT_PASSWORD_KEY = "next-password";
 
-/** Creates or updates the connection Secret and the client certificate. */
 export async function reconcileUserSecrets(
   context: UserSecretsContext,
   user: UserResource,

@@ -43,7 +43,6 @@ export type AccountSyncResult =
 export interface AccountSyncRequest {
   /** The resources to create, update or drop in MySQL. */
   readonly toSync: readonly AccountResource[];
-  /** All of the cluster's MySQLUsers and MySQLDatabases. */
   readonly objects: readonly AccountResource[];
   readonly secretsResults: ReadonlyMap<string, UserSecretsResult>;
   readonly access: ClusterAccountContext | undefined;

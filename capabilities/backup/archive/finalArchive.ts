@@ -29,13 +29,8 @@ export async function archiveLastCommits(context: ReconcileContext): Promise<Par
   if (!instances) return {};
   const { source, executed, waitsFor } = inspectClosedCluster(context, instances);
   const archive = source === undefined ? {} : await archiveFromMember(context, source, executed);
-  return {
-    finalArchive: {
-      ...archive,
-      ...(waitsFor !== undefined && { waitsFor }),
-      isClosedToWrites: waitsFor === undefined,
-    },
-  };
+  const isClosedToWrites = waitsFor === undefined;
+  return { finalArchive: { ...archive, ...(waitsFor !== undefined && { waitsFor }), isClosedToWrites } };
 }
 
 async function archiveFromMember(
@@ -48,11 +43,8 @@ async function archiveFromMember(
   const archived = reported?.gtids === undefined ? undefined : parseGtidSet(reported.gtids);
   // A failing archiver may have found a fork, after which its GTIDs could stand for other transactions.
   if (!settings || (archived && isArchiving(reported) && containsGtidSet(archived, executed))) return {};
-  const { state, problem } = await ensureArchiver(
-    context,
-    { ...settings, intervalMs: FINAL_INTERVAL_MS },
-    source,
-  );
+  const finalSettings = { ...settings, intervalMs: FINAL_INTERVAL_MS };
+  const { state, problem } = await ensureArchiver(context, finalSettings, source);
   // Without a segment there are no GTIDs to compare, and a successful round found nothing to store.
   if (isArchiving(state) && state?.gtids === undefined) return {};
   const missingGtids = archived && formatGtidSet(subtractGtidSet(executed, archived));

@@ -77,11 +77,8 @@ export async function ensureArchiver(
     closedSource,
   };
   const desiredDeployment = buildArchiverDeployment(input, settings);
-  const { foreignObjects, preflightProblem } = await applyArchiverIfViable(
-    context,
-    { storedDeployment, desiredDeployment },
-    pods,
-  );
+  const deployments = { storedDeployment, desiredDeployment };
+  const { foreignObjects, preflightProblem } = await applyArchiverIfViable(context, deployments, pods);
   const made =
     storedDeployment ?? (await readOwnedObject<Deployment>(context, getArchiverDeploymentRef(context)));
   if (foreignObjects.length > 0 || !made) return { foreignObjects };
@@ -90,7 +87,7 @@ export async function ensureArchiver(
   const config = getConfigAnnotation(desiredDeployment.spec?.template);
   const pod = pods.find((one) => getConfigAnnotation(one) === config);
   await respondToArchiver(context, archiveSettings, pod);
-  const report = await observeArchiver(context, made, { pod, needy: blockedPod });
+  const report = await observeArchiver(context, made, { pod, blockedPod });
   // The original credentials may have changed since they were copied.
   const isNew =
     getConfigAnnotation(storedDeployment?.spec?.template) !== config || report.state?.problem !== undefined;
@@ -141,7 +138,7 @@ async function refreshCredentials(
 async function observeArchiver(
   { kube }: ReconcileContext,
   made: Deployment,
-  { pod, needy: blockedPod }: Readonly<Record<"pod" | "needy", Pod | undefined>>,
+  { pod, blockedPod }: Readonly<Record<"pod" | "blockedPod", Pod | undefined>>,
 ): Promise<Pick<ArchiverObservation, "state" | "problem" | "isWithoutPod" | "pausedFor">> {
   if (blockedPod) return { pausedFor: describePodOwner(blockedPod) };
   const state = pod && parseArchiverState(pod);
@@ -178,15 +175,13 @@ const getConfigAnnotation = (
   template: { readonly metadata?: Pick<Pod["metadata"], "annotations"> } | undefined,
 ) => template?.metadata?.annotations?.[ANNOTATION.job];
 
-/** Explains why the archiver is not running, quoting Kubernetes. */
 function describeArchiverProblem(
   deployment: Deployment,
   pod: Pod | undefined,
   podEvents: readonly StoredKubeEvent[],
 ): string | undefined {
-  const refused = deployment.status?.conditions?.find(
-    ({ type, status: conditionStatus }) => type === "ReplicaFailure" && conditionStatus === "True",
-  );
+  const conditions = deployment.status?.conditions;
+  const refused = conditions?.find(({ type, status }) => type === "ReplicaFailure" && status === "True");
   if (!pod)
     return refused?.message === undefined
       ? undefined

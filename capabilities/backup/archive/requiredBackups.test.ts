@@ -46,11 +46,8 @@ test.each([
 ])("%s", (_title, state, reportTime, expected) => {
   const at = `2026-12-01T${reportTime}Z`;
   const cache = new ArchiveProgressCache();
-  cache.update(
-    "retail/shop",
-    { intervalMs: 5_000, sinceMs: 0, state: { ...state, at, bytes: 0 } },
-    undefined,
-  );
+  const archiver = { intervalMs: 5_000, sinceMs: 0, state: { ...state, at, bytes: 0 } };
+  cache.update("retail/shop", archiver, undefined);
   const cluster = buildSampleCluster({
     backup: { stores: [{ name: "main", pvc: { claimName: "backups" } }] },
   });

@@ -86,12 +86,8 @@ test("gives the backup pod a ServiceAccount that may patch only that pod and is 
   expect(own[1]).toMatchObject({
     rules: [{ resources: ["pods"], resourceNames: [`${expectedJobName(1)}-x7k2p`], verbs: ["patch"] }],
   });
-  await harness.kube.delete({
-    apiVersion: "batch/v1",
-    kind: "Job",
-    namespace: "retail",
-    name: expectedJobName(1),
-  });
+  const name = expectedJobName(1);
+  await harness.kube.delete({ apiVersion: "batch/v1", kind: "Job", namespace: "retail", name });
   harness.kube.collectGarbage();
   expect(harness.kube.find(`ServiceAccount retail/${expectedJobName(1)}`)).toBeUndefined();
 });
@@ -393,10 +389,8 @@ test("never copies a ServiceAccount token as store credentials", async () => {
   expect(harness.describeBackup("nightly")).toBe(
     "Pending: Waiting for the backup store's Secret platform/admin-token to contain store credentials instead of a ServiceAccount token.",
   );
-  expect([harness.kube.find(`Secret retail/${expectedJobName(1)}-store`), harness.jobs()]).toEqual([
-    undefined,
-    [],
-  ]);
+  expect(harness.kube.find(`Secret retail/${expectedJobName(1)}-store`)).toBeUndefined();
+  expect(harness.jobs()).toEqual([]);
 });
 
 test("backup Jobs match the golden manifests", async () => {

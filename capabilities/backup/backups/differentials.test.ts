@@ -49,13 +49,8 @@ async function takeBackup(name: string, spec: Partial<MySQLBackupSpec> = {}, res
   const { base } = harness.getJobConfig(job);
   const storedBytes = (base === undefined ? 100 : 5) * MIB;
   const endedAt = new Date(harness.nowMs).toISOString();
-  harness.finishJob(job.metadata.name, {
-    ...SUCCESSFUL_BACKUP_RESULT,
-    base,
-    storedBytes,
-    endedAt,
-    ...result,
-  });
+  const reported = { ...SUCCESSFUL_BACKUP_RESULT, base, storedBytes, endedAt, ...result };
+  harness.finishJob(job.metadata.name, reported);
   await harness.reconcile();
   harness.kube.collectGarbage();
   return statusOf(name);
@@ -106,11 +101,7 @@ describe("choosing the base", () => {
   test("every differential backup refers to the last full backup and reads from its source", async () => {
     const base = { name: "sunday", path: statusOf("sunday").path };
     for (const name of ["monday", "tuesday"])
-      expect(await takeBackup(name, DIFFERENTIAL)).toMatchObject({
-        type: "differential",
-        base,
-        source: "shop-2",
-      });
+      expect(await takeBackup(name, DIFFERENTIAL)).toMatchObject({ ...DIFFERENTIAL, base, source: "shop-2" });
     await takeBackup("wednesday");
     expect((await takeBackup("thursday", DIFFERENTIAL)).base?.name).toBe("wednesday");
   });
@@ -118,10 +109,7 @@ describe("choosing the base", () => {
   test("spec.from and replication lag take precedence over the base's source", async () => {
     expect((await takeBackup("monday", { type: "auto", from: 1 })).source).toBe("shop-1");
     harness.agents.updateMember("shop-2", { lagMs: 60_000 });
-    expect(await takeBackup("tuesday", DIFFERENTIAL)).toMatchObject({
-      type: "differential",
-      source: "shop-1",
-    });
+    expect(await takeBackup("tuesday", DIFFERENTIAL)).toMatchObject({ ...DIFFERENTIAL, source: "shop-1" });
   });
 
   test.each([
@@ -222,11 +210,8 @@ describe("deleting a base with its data", () => {
     const config = { store: { kind: "s3" }, data: "/data", ...buildSource(path) };
     const annotations = { [ANNOTATION.job]: JSON.stringify(config) };
     const labels = { ...buildClusterLabels("copy", "restore"), "batch.kubernetes.io/job-name": "reader" };
-    const pod = {
-      apiVersion: "v1",
-      kind: "Pod",
-      metadata: { name: "reader", namespace: "retail", labels, annotations },
-    };
+    const metadata = { name: "reader", namespace: "retail", labels, annotations };
+    const pod = { apiVersion: "v1", kind: "Pod", metadata };
     harness.kube.put(pod);
     await markDeleted("sunday");
     await markDeleted("monday");
@@ -337,11 +322,8 @@ describe("a base that the Job cannot use", () => {
   test("leads to a full backup, and leaves the others alone if the base exists", async () => {
     await takeBackup("monday", DIFFERENTIAL);
     const { type, base, noDifferential } = await fallBack("BaseIncompatible");
-    expect([type, base, noDifferential]).toEqual([
-      "full",
-      undefined,
-      "Could not use sunday as the base: the cause.",
-    ]);
+    const why = "Could not use sunday as the base: the cause.";
+    expect([type, base, noDifferential]).toEqual(["full", undefined, why]);
     expect(statusOf("monday").phase).toBe("Succeeded");
   });
 
@@ -364,13 +346,8 @@ describe("a base that the Job cannot use", () => {
       failure: expect.stringContaining("full backup sunday is missing from the store"),
     });
     const schedule = { spec: { cluster: "shop", schedule: "30 2 * * *", keep: { last: 1 } } };
-    expect(
-      selectBackupsToPrune(
-        schedule,
-        days.map((name) => harness.backup(name)!),
-        new Date(harness.nowMs),
-      ),
-    ).toEqual([]);
+    const backups = days.map((name) => harness.backup(name)!);
+    expect(selectBackupsToPrune(schedule, backups, new Date(harness.nowMs))).toEqual([]);
   });
 
   test("does not prevent deleting the data of its differential backups, even at the second attempt", async () => {

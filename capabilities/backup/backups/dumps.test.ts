@@ -12,7 +12,6 @@ beforeEach(async () => {
   await harness.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
 });
 
-/** Runs the only backup's Job to completion. */
 async function finish(): Promise<void> {
   const [job] = harness.jobs();
   harness.startJobs();
@@ -21,7 +20,6 @@ async function finish(): Promise<void> {
   harness.kube.collectGarbage();
 }
 
-/** Returns the backup that makes the cluster recoverable. */
 const lastSuccessfulBackup = () =>
   harness.historyCache.summarise("retail/shop", () => true).lastSuccessful?.name;
 

@@ -110,7 +110,6 @@ export class BackupHistoryCache {
     this.isFullyLoaded = true;
   }
 
-  /** Replaces the expectations of all schedules. */
   setExpectations(all: readonly ScheduledBackupExpectation[]): void {
     const byCluster = new Map<string, ScheduledBackupExpectation[]>();
     for (const one of all) {

@@ -116,6 +116,5 @@ function trimBackup(object: MySQLBackup): MySQLBackup {
   };
 }
 
-/** Returns the name of the schedule that created the backup. */
 export const getBackupScheduleName = ({ metadata }: MySQLBackup): string | undefined =>
   metadata.labels?.[LABEL.schedule];

@@ -50,11 +50,8 @@ test("a backup of a newer series counts only once the primary runs that series",
     await harness.reconcile();
     harness.startJobs();
     const endedAt = new Date(harness.nowMs).toISOString();
-    harness.finishJob(harness.jobs().at(-1)!.metadata.name, {
-      ...SUCCESSFUL_BACKUP_RESULT,
-      version,
-      endedAt,
-    });
+    const job = harness.jobs().at(-1)!.metadata.name;
+    harness.finishJob(job, { ...SUCCESSFUL_BACKUP_RESULT, version, endedAt });
     await harness.reconcile();
   }
   await reportVersion("8.0.33");

@@ -58,7 +58,6 @@ export type BackupProgress =
   | { readonly kind: "inProgress"; readonly waitsFor?: string }
   | { readonly kind: "notStarted" | "ended" };
 
-/** Checks a started backup once and acts on its state. */
 export async function monitorBackup(
   context: BackupMonitorContext,
   backup: MySQLBackup,
@@ -70,22 +69,14 @@ export async function monitorBackup(
   const job = await readJob(kube, jobRef);
   if (!job && backup.status?.phase === "Pending") {
     const isOver = backup.status.snapshot !== undefined && isOverdue(backup, cluster, now);
-    return isOver
-      ? abandonAttempt(
-          context,
-          backup,
-          "TimedOut",
-          `The backup exceeded its deadline. Last status: ${getStatusMessage(backup.status)}`,
-        )
-      : NOT_STARTED;
+    if (!isOver) return { kind: "notStarted" };
+    const message = `The backup exceeded its deadline. Last status: ${getStatusMessage(backup.status)}`;
+    return abandonAttempt(context, backup, "TimedOut", message);
   }
-  if (!job)
-    return abandonAttempt(
-      context,
-      backup,
-      "Error",
-      `Backup Job ${jobRef.name} was deleted before it finished.`,
-    );
+  if (!job) {
+    const message = `Backup Job ${jobRef.name} was deleted before it finished.`;
+    return abandonAttempt(context, backup, "Error", message);
+  }
   const { jobState, pods } = await observeJob<SuccessfulJobResult>(kube, job, { jobRef, now });
   const isPastDeadline = await checkDeadline(context, { backup, job, jobState, pods });
   const known = { ...(instances && { instances }), ...(currentIdentity && { currentIdentity }) };
@@ -103,8 +94,6 @@ export async function monitorBackup(
       return recordProgress(context, { backup, job, jobState, pods });
   }
 }
-
-const NOT_STARTED = { kind: "notStarted" } as const;
 
 const isOverdue = (backup: MySQLBackup, cluster: DefaultedCluster, now: Date): boolean =>
   now.getTime() - Date.parse(backup.status?.startTime ?? "") >= getBackupDeadlineMs(backup, cluster);
@@ -130,13 +119,10 @@ async function recordProgress(
   { backup, job, jobState, pods }: ObservedBackupJob,
 ): Promise<BackupProgress> {
   const { kube, now } = store;
-  const resolvedStore = await resolveBackupStore(
-    kube,
-    getRecordedBackupStore(backup),
-    cluster.metadata.namespace,
-  );
+  const { namespace } = cluster.metadata;
+  const resolvedStore = await resolveBackupStore(kube, getRecordedBackupStore(backup), namespace);
   const input = {
-    ...getBackupJobRef(backup, cluster.metadata.namespace),
+    ...getBackupJobRef(backup, namespace),
     store: "waitsFor" in resolvedStore ? { location: {} } : resolvedStore,
   };
   const progress = jobState.kind === "running" ? jobState.progress : undefined;
@@ -248,11 +234,8 @@ export async function rejectBackup(
 ): Promise<void> {
   if (backup.status?.snapshot !== undefined)
     await deleteBackupSnapshot(store.kube, backup, getClusterNamespace(backup));
-  const written = await writeRecordStatus(
-    store,
-    backup,
-    buildFailedBackupStatus(backup, { reason, message }, store.now),
-  );
+  const status = buildFailedBackupStatus(backup, { reason, message }, store.now);
+  const written = await writeRecordStatus(store, backup, status);
   historyCache.update(written);
   await emitRecordEvent(store, backup, "Failed", message);
 }

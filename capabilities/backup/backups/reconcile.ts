@@ -70,18 +70,10 @@ async function processQueue(work: QueueContext): Promise<string | undefined> {
 function buildMonitorContext({ context, store, dependencies }: QueueContext): BackupMonitorContext {
   const { cluster, settings, observed, clusterId } = context;
   const { instances, inPlaceRestore } = observed;
-  return {
-    store,
-    cluster,
-    settings,
-    historyCache: dependencies.historyCache,
-    currentIdentity: {
-      clusterId,
-      folder: getBackupFolder(cluster, clusterId),
-      ...(inPlaceRestore && { inPlaceRestore }),
-    },
-    ...(instances && { instances }),
-  };
+  const { historyCache } = dependencies;
+  const folder = getBackupFolder(cluster, clusterId);
+  const currentIdentity = { clusterId, folder, ...(inPlaceRestore && { inPlaceRestore }) };
+  return { store, cluster, settings, historyCache, currentIdentity, ...(instances && { instances }) };
 }
 
 /**
@@ -104,23 +96,19 @@ async function tryToStart(
   backup: MySQLBackup,
 ): Promise<Outcome> {
   const { cluster } = context;
+  const { historyCache } = dependencies;
   const refusal = formatAdmissionDenial(dependencies.validate(backup, cluster));
   if (refusal !== undefined) {
-    await rejectBackup({ store, historyCache: dependencies.historyCache }, backup, "Refused", refusal);
+    await rejectBackup({ store, historyCache }, backup, "Refused", refusal);
     return "refused";
   }
   if (isStopRequested(cluster)) return { waitsFor: `cluster ${cluster.metadata.name} to be started` };
   const key = `${context.namespace}/${context.name}`;
   const startResult = await startBackup(context, store, backup, (found) =>
-    dependencies.historyCache.recordSnapshotLimitation(key, found),
+    historyCache.recordSnapshotLimitation(key, found),
   );
   if (startResult === "started" || !("refusal" in startResult)) return startResult;
-  await rejectBackup(
-    { store, historyCache: dependencies.historyCache },
-    backup,
-    "Refused",
-    startResult.refusal,
-  );
+  await rejectBackup({ store, historyCache }, backup, "Refused", startResult.refusal);
   return "refused";
 }
 
@@ -137,13 +125,10 @@ export async function recordBackupWait(
   const { store, cluster } = monitorContext;
   const createdMs = Date.parse(backup.metadata.creationTimestamp ?? "") || store.now.getTime();
   const isLate = store.now.getTime() - createdMs >= getBackupDeadlineMs(backup, cluster);
-  if (isLate)
-    return rejectBackup(
-      monitorContext,
-      backup,
-      "TimedOut",
-      `The backup timed out before starting, while waiting for ${waitsFor}.`,
-    );
+  if (isLate) {
+    const message = `The backup timed out before starting, while waiting for ${waitsFor}.`;
+    return rejectBackup(monitorContext, backup, "TimedOut", message);
+  }
   const isNew = backup.status?.phase === undefined;
   await writeRecordStatus(store, backup, buildWaitingBackupStatus(backup, waitsFor, store.now));
   if (isNew) await emitRecordEvent(store, backup, "Queued", `Waiting for ${waitsFor}.`);

@@ -50,29 +50,18 @@ const isExplainedByFork = (
   archive?: ObservedArchiver,
 ): boolean => !lastSuccessful && !lastFailed && archive?.state?.gap?.fork !== undefined;
 
-function evaluateHistory(
-  {
-    lastSuccessful: last,
-    lastFailed,
-    lastOfFormerHistory,
-    lastOfNewerSeries,
-    expectedSinceMs = 0,
-  }: BackupHistorySummary,
-  cluster: string,
-): ConditionFinding {
+function evaluateHistory(summary: BackupHistorySummary, cluster: string): ConditionFinding {
+  const { lastSuccessful: last, lastFailed, expectedSinceMs = 0 } = summary;
   const lastBackupNote = last
     ? `The last successful backup is ${describeBackup(last)}.`
-    : describeMissingBackup(cluster, { lastOfFormerHistory, lastOfNewerSeries });
+    : describeMissingBackup(cluster, summary);
   if (lastFailed) {
     const remedy =
       last && last.endedMs >= lastFailed.endedMs
         ? ` That backup is in a different store. Create a backup in store ${lastFailed.store}, or delete the failed MySQLBackups of that store.`
         : "";
-    return falseCondition(
-      "Recoverable",
-      "BackupFailed",
-      `Backup ${lastFailed.name} failed: ${ensureFullStop(lastFailed.failure ?? "")} ${lastBackupNote}${remedy}`,
-    );
+    const message = `Backup ${lastFailed.name} failed: ${ensureFullStop(lastFailed.failure ?? "")} ${lastBackupNote}${remedy}`;
+    return falseCondition("Recoverable", "BackupFailed", message);
   }
   if (!last) return falseCondition("Recoverable", "BackupOverdue", lastBackupNote);
   const since = formatRfc3339(new Date(expectedSinceMs));

@@ -137,11 +137,8 @@ test("removes the finalizer immediately in a terminating namespace and logs the 
 
 test("cancels a running backup that is deleted, and deletes its partial data", async () => {
   addDeletedBackup({}, { ...DONE, phase: "Running" });
-  harness.kube.put({
-    apiVersion: "batch/v1",
-    kind: "Job",
-    metadata: { name: "nightly-00000001", namespace: "retail" },
-  });
+  const metadata = { name: "nightly-00000001", namespace: "retail" };
+  harness.kube.put({ apiVersion: "batch/v1", kind: "Job", metadata });
   await harness.sweep();
   expect(harness.jobs().map(({ metadata }) => metadata.name)).toEqual([JOB]);
 });

@@ -242,7 +242,6 @@ export function describeLatestBackupFailure(backups: readonly MySQLBackup[]): st
   return ` The latest backup, ${last.metadata.name}, failed: ${reason.slice(0, MAX_ERROR_LENGTH)}`;
 }
 
-/** Returns when the last successful backup finished. */
 export function findLastBackupSuccessTime(backups: readonly MySQLBackup[]): string | undefined {
   const ends = backups.flatMap(({ status }) => (status?.phase === "Succeeded" ? (status.endTime ?? []) : []));
   return ends.sort((a, b) => Date.parse(b) - Date.parse(a))[0];

@@ -18,6 +18,8 @@ describe("evaluateVolumeSnapshot", () => {
   const young = "2026-11-21T11:59:00Z";
   const taken = { creationTime: old };
   const inUse = { message: "rpc error: code = FailedPrecondition desc = volume pvc-1 is in use" };
+  const throttled = { error: { message: "throttled" } };
+  const refused = { kind: "refused", affectsStorageClass: false };
   const cases: readonly [string, string, VolumeSnapshot["status"], object][] = [
     ["waits for a new snapshot", young, undefined, { kind: "inProgress" }],
     ["waits for a snapshot that is taken but not ready", old, taken, { kind: "inProgress" }],
@@ -33,31 +35,13 @@ describe("evaluateVolumeSnapshot", () => {
       { error: inUse },
       { kind: "refused", affectsStorageClass: true },
     ],
-    [
-      "waits after an error that may be transient",
-      young,
-      { error: { message: "throttled" } },
-      { kind: "inProgress" },
-    ],
-    [
-      "gives up when an error has persisted for 20 minutes",
-      old,
-      { error: { message: "throttled" } },
-      { kind: "refused", affectsStorageClass: false },
-    ],
-    [
-      "gives up when the driver never takes the snapshot",
-      old,
-      {},
-      { kind: "refused", affectsStorageClass: false },
-    ],
+    ["waits after an error that may be transient", young, throttled, { kind: "inProgress" }],
+    ["gives up when an error has persisted for 20 minutes", old, throttled, refused],
+    ["gives up when the driver never takes the snapshot", old, {}, refused],
   ];
   test.each(cases)("%s", (_, creationTimestamp, status, expected) => {
-    const snapshot = {
-      ...VOLUME_SNAPSHOT_TYPE,
-      metadata: { name: "x", namespace: "retail", creationTimestamp },
-      status,
-    };
+    const metadata = { name: "x", namespace: "retail", creationTimestamp };
+    const snapshot = { ...VOLUME_SNAPSHOT_TYPE, metadata, status };
     expect(evaluateVolumeSnapshot(snapshot as VolumeSnapshot, now)).toMatchObject(expected);
   });
 });
@@ -93,23 +77,23 @@ describe("a snapshot backup", () => {
         ...claim,
         metadata: { name: `data-${instance}-0`, namespace: "retail", annotations },
       });
-    const snapshotClass = {
-      apiVersion: VOLUME_SNAPSHOT_TYPE.apiVersion,
-      kind: "VolumeSnapshotClass",
-      driver: DRIVER,
-    };
+    const snapshotClass = { ...VOLUME_SNAPSHOT_TYPE, kind: "VolumeSnapshotClass", driver: DRIVER };
     harness.kube.put({ ...snapshotClass, metadata: { name: "fast-snapshots" } });
   });
   const taken = () => harness.kube.find<VolumeSnapshot>(`VolumeSnapshot retail/${NAME}`);
-  const become = (status: object) => harness.kube.putStatus(taken()!, status);
+  const become = (change: object) => harness.kube.putStatus(taken()!, change);
+  const status = () => harness.backup("nightly")?.status;
+  async function requestSnapshot(name: string): Promise<void> {
+    harness.createBackup(name, { method: "snapshot" });
+    await harness.reconcile();
+  }
   const scratchOf = (job: Job | undefined) =>
     job?.spec?.template.spec?.volumes?.find(({ name }) => name === "scratch")?.ephemeral?.volumeClaimTemplate
       ?.spec;
   const ready = { readyToUse: true, creationTime: "2026-11-21T12:00:00Z", restoreSize: "12Gi" };
 
   test("snapshots a replica's volume, verifies it, and fails if the snapshot is later deleted", async () => {
-    harness.createBackup("nightly", { method: "snapshot" });
-    await harness.reconcile();
+    await requestSnapshot("nightly");
     expect(taken()).toMatchObject({
       spec: {
         volumeSnapshotClassName: "fast-snapshots",
@@ -134,35 +118,27 @@ describe("a snapshot backup", () => {
     harness.startJobs();
     harness.finishJob(NAME, { ...SUCCESSFUL_BACKUP_RESULT, storedBytes: 0 });
     await harness.reconcile();
-    expect(harness.backup("nightly")?.status).toMatchObject({
-      phase: "Succeeded",
-      snapshot: NAME,
-      verified: true,
-    });
-    expect(harness.backup("nightly")?.status?.size).toBeUndefined();
+    expect(status()).toMatchObject({ phase: "Succeeded", snapshot: NAME, verified: true });
+    expect(status()?.size).toBeUndefined();
     expect(taken()).toBeDefined();
     await harness.sweep();
-    expect(harness.backup("nightly")?.status?.phase).toBe("Succeeded");
+    expect(status()?.phase).toBe("Succeeded");
     harness.kube.objects.delete(`VolumeSnapshot retail/${NAME}`);
     harness.nowMs += 600_000;
     await harness.sweep();
     expect(harness.describeBackup("nightly")).toMatch(
       /^Failed: VolumeSnapshot \S+ was deleted, so this backup can no longer be restored/,
     );
-    expect(harness.jobs().map((one) => harness.getJobConfig(one)["path"])).toEqual([
-      harness.backup("nightly")?.status?.path,
-    ]);
+    expect(harness.jobs().map((one) => harness.getJobConfig(one)["path"])).toEqual([status()?.path]);
   });
 
   test("uses spec.backup.snapshotClass, and fails if the driver has no such class", async () => {
     const backup = { ...SAMPLE_BACKUP_STORES, archive: { enabled: false }, snapshotClass: "offsite" };
     harness.applySpec({ backup });
-    harness.createBackup("first", { method: "snapshot" });
-    await harness.reconcile();
+    await requestSnapshot("first");
     expect(harness.describeBackup("first")).toMatch(/^Failed: .*offsite.*spec\.backup\.snapshotClass/);
     harness.kube.put({ ...harness.kube.all("VolumeSnapshotClass")[0], metadata: { name: "offsite" } });
-    harness.createBackup("second", { method: "snapshot" });
-    await harness.reconcile();
+    await requestSnapshot("second");
     expect(harness.kube.all("VolumeSnapshot")).toMatchObject([
       { spec: { volumeSnapshotClassName: "offsite" } },
     ]);
@@ -180,8 +156,7 @@ describe("a snapshot backup", () => {
       name: "data-shop-1-0",
     };
     await harness.kube.patch(claim, { metadata: { creationTimestamp: "2026-11-01T00:00:00Z" } });
-    harness.createBackup("nightly", { method: "snapshot" });
-    await harness.reconcile();
+    await requestSnapshot("nightly");
     await harness.kube.patch(
       { ...VOLUME_SNAPSHOT_TYPE, namespace: "retail", name: NAME },
       { metadata: { creationTimestamp: ready.creationTime }, status: ready },
@@ -200,15 +175,11 @@ describe("a snapshot backup", () => {
     await sweepLater();
     await sweepLater();
     expect(harness.events("SourceVolumeDeleted")).toEqual([expect.stringContaining("data-shop-1-0")]);
-    expect(harness.backup("nightly")?.status).toMatchObject({
-      phase: "Succeeded",
-      sourceVolumeDeleted: true,
-    });
+    expect(status()).toMatchObject({ phase: "Succeeded", sourceVolumeDeleted: true });
   });
 
   test("falls back to a clone if a volume in use cannot be snapshotted, and remembers that for the next backup", async () => {
-    harness.createBackup("nightly", { method: "snapshot" });
-    await harness.reconcile();
+    await requestSnapshot("nightly");
     become({ error: { message: "volume is in use" } });
     await harness.reconcile();
     expect(taken()).toBeUndefined();
@@ -220,16 +191,14 @@ describe("a snapshot backup", () => {
       /Used method clone instead of snapshot: StorageClass fast cannot snapshot a volume in use/,
     );
     expect(harness.cluster().status?.backup?.noSnapshots).toMatchObject({ storageClass: "fast" });
-    harness.createBackup("second", { method: "snapshot" });
-    await harness.reconcile();
+    await requestSnapshot("second");
     expect(harness.kube.all("VolumeSnapshot")).toEqual([]);
     expect(harness.backup("second")?.status?.noSnapshot).toMatch(/^StorageClass fast cannot snapshot/);
   });
 
   test("waits up to five minutes for archiving to start", async () => {
     harness.applySpec({ backup: SAMPLE_BACKUP_STORES });
-    harness.createBackup("nightly", { method: "snapshot" });
-    await harness.reconcile();
+    await requestSnapshot("nightly");
     expect(harness.describeBackup("nightly")).toBe(
       "Pending: Waiting for binary log archiving to start, so that the snapshot can be used for point-in-time recovery.",
     );
@@ -240,8 +209,7 @@ describe("a snapshot backup", () => {
   });
 
   test("deletes its VolumeSnapshot when verification fails", async () => {
-    harness.createBackup("nightly", { method: "snapshot" });
-    await harness.reconcile();
+    await requestSnapshot("nightly");
     become(ready);
     await harness.reconcile();
     harness.startJobs();
@@ -253,8 +221,7 @@ describe("a snapshot backup", () => {
 
   test("fails when the volume has no VolumeSnapshotClass", async () => {
     harness.kube.objects.delete("VolumeSnapshotClass fast-snapshots");
-    harness.createBackup("nightly", { method: "snapshot" });
-    await harness.reconcile();
+    await requestSnapshot("nightly");
     expect(harness.describeBackup("nightly")).toBe(
       `Failed: spec.method: no VolumeSnapshotClass exists for ${DRIVER}; got snapshot. Set up volume snapshots, or use clone.`,
     );

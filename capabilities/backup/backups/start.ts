@@ -146,11 +146,8 @@ async function startCopy(
   const { resolvedStore, storeEntry, source } = route;
   const path = choosePath(backup, context);
   const location = formatStoreUrl(resolvedStore.location, path);
-  const status = buildStartedBackupStatus(
-    backup,
-    { path, location, store: storeEntry, source: source.name },
-    now,
-  );
+  const details = { path, location, store: storeEntry, source: source.name };
+  const status = buildStartedBackupStatus(backup, details, now);
   const isPhysical = getEffectiveBackupMethod(backup) === "clone";
   const written = await writeRecordStatus(store, backup, isPhysical ? withBackupType(status, route) : status);
   // A deletion that starts from now on sees this backup's status. One that started earlier may have missed it.
@@ -159,11 +156,8 @@ async function startCopy(
   const input = buildJobInput(context, written, { resolvedStore, source, path });
   try {
     const storageClass = await findScratchStorageClass(kube, context.cluster);
-    await ensureJob(
-      kube,
-      buildCopyJob(context, input, { source, ...(storageClass !== undefined && { storageClass }) }),
-      input,
-    );
+    const job = buildCopyJob(context, input, { source, ...(storageClass !== undefined && { storageClass }) });
+    await ensureJob(kube, job, input);
   } catch (error) {
     const waitsFor = describeJobRejection(error);
     if (waitsFor === undefined) throw error;
@@ -218,36 +212,21 @@ async function requestSnapshot(startContext: StartContext, backup: MySQLBackup):
       refusal: `spec.method: ${source.name} has no PersistentVolumeClaim to snapshot; got snapshot. Use clone.`,
     };
   const { storageClassName } = claim.spec ?? {};
-  const limitationReason = describeKnownSnapshotLimitation(
-    cluster.status?.backup?.noSnapshots,
-    storageClassName,
-    now,
-  );
+  const known = cluster.status?.backup?.noSnapshots;
+  const limitationReason = describeKnownSnapshotLimitation(known, storageClassName, now);
   if (limitationReason !== undefined) return fallBackToClone(startContext, backup, limitationReason);
   const found = await findSnapshotClassForClaim(context.kube, claim, cluster.spec.backup?.snapshotClass);
   if ("refusal" in found) return found;
   const waitsFor = findArchiverStartWait(cluster, backup, { store: storeEntry.name, now });
   if (waitsFor !== undefined) return { waitsFor };
   const path = choosePath(backup, context);
-  const details = {
-    path,
-    location: formatStoreUrl(resolvedStore.location, path),
-    store: storeEntry,
-    source: source.name,
-  };
-  const written = await writeRecordStatus(
-    store,
-    backup,
-    buildStartedBackupStatus(backup, { ...details, snapshot: getBackupSnapshotName(backup) }, now),
-  );
+  const location = formatStoreUrl(resolvedStore.location, path);
+  const snapshot = getBackupSnapshotName(backup);
+  const details = { path, location, store: storeEntry, source: source.name, snapshot };
+  const written = await writeRecordStatus(store, backup, buildStartedBackupStatus(backup, details, now));
   await createBackupSnapshot(context, written, { claim, instance: source.name, snapshotClass: found.name });
-  if (backup.status?.path === undefined)
-    await emitRecordEvent(
-      store,
-      written,
-      "Started",
-      `Creating VolumeSnapshot ${getBackupSnapshotName(backup)} of ${source.name}.`,
-    );
+  const message = `Creating VolumeSnapshot ${snapshot} of ${source.name}.`;
+  if (backup.status?.path === undefined) await emitRecordEvent(store, written, "Started", message);
   return "started";
 }
 
@@ -339,12 +318,8 @@ function choosePath(backup: MySQLBackup, { cluster, clusterId, now }: ReconcileC
   const { path = "" } = backup.status ?? {};
   const folder = getBackupFolder(cluster, clusterId);
   if (getPathFolder(path) === folder) return path;
-  return buildBackupPath(
-    folder,
-    choosePathTime(backup, now),
-    backup.metadata.uid ?? "",
-    getEffectiveBackupMethod(backup),
-  );
+  const time = choosePathTime(backup, now);
+  return buildBackupPath(folder, time, backup.metadata.uid ?? "", getEffectiveBackupMethod(backup));
 }
 
 const COMMANDS = { clone: "backup", dump: "dump", snapshot: "snapshot" } as const;

@@ -52,11 +52,8 @@ export function buildWaitingBackupStatus(
 ): MySQLBackupStatus {
   const { status = {}, metadata } = backup;
   const phase = status.phase ?? "Pending";
-  const conditions = buildInProgressConditions(
-    status,
-    { reason: "Queued", message: `Waiting for ${waitsFor}.` },
-    now,
-  );
+  const message = `Waiting for ${waitsFor}.`;
+  const conditions = buildInProgressConditions(status, { reason: "Queued", message }, now);
   return { ...status, phase, observedGeneration: metadata.generation, conditions };
 }
 

@@ -140,11 +140,8 @@ async function findClusterUsingStore(
   namespace: string,
   name: string,
 ): Promise<DefaultedCluster | undefined> {
-  const clusters = await kube.list<MySQLCluster>({
-    apiVersion: API_VERSION,
-    kind: "MySQLCluster",
-    namespace,
-  });
+  const query = { apiVersion: API_VERSION, kind: "MySQLCluster", namespace };
+  const clusters = await kube.list<MySQLCluster>(query);
   const found = clusters.find(({ spec }) =>
     spec.backup?.stores?.some(({ ref }) => ref?.name === name && (ref.namespace ?? namespace) === namespace),
   );
@@ -198,11 +195,8 @@ export function buildBackupStoreStatus(
   const isHindered = jobState.kind === "waiting" && jobState.isBlocked;
   if (isKnown && !isHindered) return status;
   const message = jobState.kind === "waiting" ? `Waiting for ${jobState.cause}.` : "Checking the store.";
-  return {
-    ...baseStatus,
-    phase: "Checking",
-    ...withReadyCondition({ status: "Unknown", reason: "Checking", message }),
-  };
+  const checking = withReadyCondition({ status: "Unknown", reason: "Checking", message });
+  return { ...baseStatus, phase: "Checking", ...checking };
 }
 
 /**

@@ -22,13 +22,9 @@ const shared = (own: object) => () => {
   const ref = { name: "shared", namespace: "platform" };
   harness.applySpec({ backup: { stores: [{ name: "main", ref }], archive: { enabled: false } } });
   const kind = { apiVersion: "porpoise.dev/v1", kind: "MySQLBackupStore" };
-  harness.kube.put({
-    ...kind,
-    metadata: ref,
-    spec: { gcs: { bucket: "all" }, secretName: "keys", ...own },
-  } as never);
+  const storeSpec = { gcs: { bucket: "all" }, secretName: "keys", ...own };
+  harness.kube.put({ ...kind, metadata: ref, spec: storeSpec } as never);
 };
-/** Makes the API server reject Jobs. */
 const refusesJobs = (reason: string) => () => {
   const create = harness.kube.create.bind(harness.kube);
   harness.kube.create = async (object) => {
@@ -58,13 +54,8 @@ function simulateKubernetes(): void {
     ...pendingEvent,
   };
   const at = { lastTimestamp: new Date(harness.nowMs).toISOString() };
-  harness.kube.put({
-    ...event,
-    ...at,
-    apiVersion: "v1",
-    kind: "Event",
-    metadata: { name: "e", namespace: "retail" },
-  });
+  const metadata = { name: "e", namespace: "retail" };
+  harness.kube.put({ ...event, ...at, apiVersion: "v1", kind: "Event", metadata });
 }
 
 describe("a blocked MySQLBackup", () => {

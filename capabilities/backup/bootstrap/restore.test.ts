@@ -80,24 +80,15 @@ test("passes a point-in-time target to the Job and reports the result in an even
   const expectedEvent = `Restored s3://shop-mysql/prod/${PATH} and replayed transactions up to ${restoredTo}. Executed GTID set: ${gtids}.`;
   expect(harness.events("Succeeded")).toEqual([expectedEvent]);
   await harness.reconcile();
-  expect(harness.cluster().status?.restored).toEqual({
-    path: PATH,
-    time: restoredTo,
-    to: restoredTo,
-    gtid: gtids,
-  });
+  const restored = { path: PATH, time: restoredTo, to: restoredTo, gtid: gtids };
+  expect(harness.cluster().status?.restored).toEqual(restored);
   // The status keeps the result even if the volume is deleted.
   harness.syncStatefulSets();
   harness.simulateHealthyMembers();
   await harness.reconcile();
   harness.kube.objects.delete(VOLUME);
   await harness.reconcile();
-  expect(harness.cluster().status?.restored).toEqual({
-    path: PATH,
-    time: restoredTo,
-    to: restoredTo,
-    gtid: gtids,
-  });
+  expect(harness.cluster().status?.restored).toEqual(restored);
 });
 
 test("never restores again once the cluster has had a primary, even if the volume is deleted", async () => {
@@ -198,11 +189,8 @@ describe("bootstrapping from a MySQLBackup", () => {
     harness.kube.put({ apiVersion: "porpoise.dev/v1", kind: "MySQLUser", metadata, spec });
     await harness.createCluster({ bootstrap: { restore: { backup: "nightly" } } });
     harness.startJobs();
-    harness.finishJob(JOB, {
-      ...SUCCESSFUL_BACKUP_RESULT,
-      path: PATH,
-      accounts: ["api@%", "late@10.%", "report@%"],
-    });
+    const accounts = ["api@%", "late@10.%", "report@%"];
+    harness.finishJob(JOB, { ...SUCCESSFUL_BACKUP_RESULT, path: PATH, accounts });
     await harness.reconcile();
     expect(harness.events("Succeeded").join()).toContain(
       "Accounts that no MySQLUser manages can still log in with their passwords from the backup: late@10.%, report@%.",

@@ -198,12 +198,8 @@ async function describeNewerBackup(
  * restore.
  */
 async function listManagedAccounts({ kube, name, namespace }: ReconcileContext): Promise<readonly string[]> {
-  const query = {
-    apiVersion: API_VERSION,
-    kind: MYSQLUSER_KIND,
-    namespace,
-    labels: { [LABEL.cluster]: name },
-  };
+  const labels = { [LABEL.cluster]: name };
+  const query = { apiVersion: API_VERSION, kind: MYSQLUSER_KIND, namespace, labels };
   return (await kube.list<MySQLUser & KubeObject>(query)).map(getAccountName);
 }
 

@@ -33,7 +33,6 @@ import { JOB_COMMAND } from "../../../api/wire/backups";
 export type Job = TypedKubeObject<V1Job>;
 
 const CONFIG = { directory: "/etc/porpoise/job", file: "config.json" } as const;
-/** Mount paths in a backup pod. */
 export const BACKUP_POD_PATHS = {
   scratch: "/scratch",
   account: "/etc/porpoise/account",
@@ -69,7 +68,6 @@ export const BACKUP_JOB_RESOURCES: V1ResourceRequirements = {
   requests: { ...RESTORE_JOB_RESOURCES.requests, cpu: "100m" },
 };
 
-/** Describes a pod that runs a backup.js command against a store. */
 export interface BackupCommandInput {
   /** The workload's name, which also names its ServiceAccount and copied Secrets. */
   readonly name: string;

@@ -69,11 +69,8 @@ test("keeps the error of a backup's failed attempt while the next attempt runs",
   harness.startJobs();
   await harness.reconcile();
   expect(harness.backup("nightly")?.status?.phase).toBe("Running");
-  expect(failed()).toMatchObject({
-    status: "False",
-    reason: "Error",
-    message: "Attempt 1 failed: Access denied.",
-  });
+  const message = "Attempt 1 failed: Access denied.";
+  expect(failed()).toMatchObject({ status: "False", reason: "Error", message });
   harness.finishJob("nightly-00000002", SUCCESSFUL_BACKUP_RESULT);
   await harness.reconcile();
   expect(failed()?.reason).not.toBe("Error");

@@ -6,7 +6,6 @@ import type { BackupJobState } from "./jobState";
 
 export type SuccessfulJobResult = Exclude<BackupJobResult, { readonly error: string }>;
 
-/** Progress as it appears in a status. */
 export interface FormattedJobProgress {
   readonly step?: string;
   readonly done?: string;
@@ -23,11 +22,8 @@ export function formatJobProgress({
   totalBytes,
   bytesPerSecond,
 }: JobProgress): FormattedJobProgress {
-  const done = {
-    step: step.slice(0, 32),
-    done: formatQuantity(bytes),
-    rate: `${formatQuantity(bytesPerSecond)}/s`,
-  };
+  const rate = `${formatQuantity(bytesPerSecond)}/s`;
+  const done = { step: step.slice(0, 32), done: formatQuantity(bytes), rate };
   if (totalBytes === 0) return done;
   const percent = `${Math.min(100, Math.floor((100 * bytes) / totalBytes))}%`;
   const seconds = bytesPerSecond === 0 ? undefined : Math.max(0, totalBytes - bytes) / bytesPerSecond;

@@ -10,7 +10,6 @@ import type { ResolvedRestoreSource } from "./restoreSource";
 import { SNAPSHOT_MOUNT_PATH } from "./snapshots";
 import { buildStoreConfig } from "./stores";
 
-/** Builds the configuration that all restore Jobs share. */
 export function buildRestoreJobConfig(
   { cluster }: Pick<ReconcileContext, "cluster">,
   { spec: { to, skipGtids } }: { readonly spec: Pick<RestoreJobConfig, "to" | "skipGtids"> },

@@ -31,7 +31,6 @@ export function findClusterBackupStore(
 export const getRecordedBackupStore = ({ status }: MySQLBackup): ClusterStoreEntry =>
   (status?.store ?? { name: "" }) as unknown as ClusterStoreEntry;
 
-/** Identifies a backup in a spec. */
 export interface BackupReference {
   readonly backup?: string;
   /** `store` and `path` identify a backup whose MySQLBackup no longer exists. */

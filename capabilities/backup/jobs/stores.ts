@@ -19,7 +19,6 @@ import {
 import type { TypedKubeObject } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";
 
-/** Mount paths of the store and its Secrets in a Job's pod. */
 const CREDENTIALS_PATH = "/etc/porpoise/store";
 const CA_PATH = "/etc/porpoise/store-ca";
 const PROXY_CREDENTIALS_PATH = "/etc/porpoise/store-proxy";
@@ -100,15 +99,8 @@ export function resolveStoreObject(
     : { location, secretsNamespace: metadata.namespace };
 }
 
-/** Builds the store configuration that backup.js reads. */
-export function buildStoreConfig({
-  secretName,
-  httpsProxy,
-  s3,
-  gcs,
-  azure,
-  pvc,
-}: StoreLocationSpec): BackupStoreConfig {
+export function buildStoreConfig(location: StoreLocationSpec): BackupStoreConfig {
+  const { secretName, httpsProxy, s3, gcs, azure, pvc } = location;
   const access = {
     ...(secretName !== undefined && { credentials: CREDENTIALS_PATH }),
     ...(httpsProxy && { httpsProxy: buildProxyConfig(httpsProxy) }),
@@ -199,7 +191,6 @@ export function listStoreSecrets(
   );
 }
 
-/** Builds the volumes that a Job's pod needs to access the store. */
 export function buildStoreVolumes(found: ResolvedBackupStore, job: string): PodVolumes[] {
   const { pvc, nfs } = found.location;
   const source: Omit<V1Volume, "name"> | undefined = pvc

@@ -141,14 +141,8 @@ export class RestoreTestController {
         reason: "RestoreFailed",
         message: `It was cancelled, because it needs ${cluster.waitsFor}.`,
       };
-    return advanceRestoreTest({
-      kube: this.dependencies.kube,
-      settings: this.settings,
-      now,
-      schedule,
-      cluster,
-      run,
-    });
+    const { kube } = this.dependencies;
+    return advanceRestoreTest({ kube, settings: this.settings, now, schedule, cluster, run });
   }
 
   /** An assertion can read every database, so a test needs the same trust as a restore. */
@@ -178,11 +172,8 @@ export class RestoreTestController {
     const status = { ...schedule.status, restoreTest };
     const patch = computeMergePatch(schedule.status, status);
     if (!patch) return schedule;
-    const stored = await this.dependencies.kube.patchStatus(
-      toObjectRef(schedule),
-      patch,
-      metadata.resourceVersion,
-    );
+    const { kube } = this.dependencies;
+    const stored = await kube.patchStatus(toObjectRef(schedule), patch, metadata.resourceVersion);
     const { resourceVersion } = stored.metadata;
     const written = { ...schedule, metadata: { ...metadata, resourceVersion }, status };
     this.track(written);

@@ -99,12 +99,8 @@ function readBackup({
   },
   run,
 }: Pick<RestoreTestContext, "kube" | "schedule" | "run">): Promise<MySQLBackup | undefined> {
-  return kube.get<MySQLBackup>({
-    apiVersion: API_VERSION,
-    kind: MYSQLBACKUP_KIND,
-    namespace,
-    name: run.backup,
-  });
+  const ref = { apiVersion: API_VERSION, kind: MYSQLBACKUP_KIND, namespace, name: run.backup };
+  return kube.get<MySQLBackup>(ref);
 }
 
 async function createJob(context: RestoreTestContext): Promise<RestoreTestObservation> {

@@ -26,7 +26,6 @@ async function markUsersReady(): Promise<void> {
   await harness.reconcile();
 }
 
-/** Finishes the only Job with the given result. */
 async function finishJob(answer: object, exitCode = 0): Promise<void> {
   harness.startJobs();
   harness.finishJob(jobs()[0] ?? "", answer, exitCode);

@@ -59,7 +59,6 @@ interface RestoreContext {
   readonly store: RestoreRecordStore;
 }
 
-/** Returns true for a restore of individual databases or tables. */
 export const isDatabaseRestore = ({ spec }: MySQLRestore): boolean => listRestoredNames(spec) !== undefined;
 
 /** Call this once the restore is validated and its backup is found. */
@@ -67,16 +66,12 @@ export async function startDatabaseRestore(
   { context, store }: RestoreContext,
   restore: MySQLRestore,
 ): Promise<void> {
-  const written = await writeRecordStatus(
-    store,
-    restore,
-    buildStartedDatabaseRestoreStatus(restore, context.now),
-  );
+  const started = buildStartedDatabaseRestoreStatus(restore, context.now);
+  const written = await writeRecordStatus(store, restore, started);
   const message = `Restoring ${describeRestoreScope(restore.spec)}${await describeRestoreOrigin(context, restore)} alongside the current data. The cluster stays available.`;
   await emitRecordEvent(store, written, "Started", message);
 }
 
-/** Advances a started restore by one step. */
 export async function advanceDatabaseRestore(work: RestoreContext, restore: MySQLRestore): Promise<void> {
   const { phase, restoredTo, swap } = restore.status ?? {};
   if (phase === "AwaitingConclusion") return concludeDatabases(work, restore);
@@ -180,11 +175,8 @@ async function recordSwap(
   const about = { preRestoreDatabases: listPreRestoreDatabases(restore).join(", "), failedObjects, origin };
   // The account goes first, because nothing returns to this step once the phase has changed.
   await deleteRestoreUser(context, restore);
-  const written = await writeRecordStatus(
-    store,
-    restore,
-    buildSwappedDatabasesStatus(restore, about, context.now),
-  );
+  const swapped = buildSwappedDatabasesStatus(restore, about, context.now);
+  const written = await writeRecordStatus(store, restore, swapped);
   const { into } = restore.spec;
   const restored = `Restored ${describeRestoreScope(restore.spec)}${origin} as of ${restoredTo}`;
   const message =

@@ -111,10 +111,8 @@ export async function prepareRestoredData(
   const source = await resolveRestoreData(context, restore);
   if ("waitsFor" in source) return { kind: "waiting", waitsFor: source.waitsFor };
   if ("failure" in source) return { kind: "failed", cause: source.failure };
-  const jobRef = {
-    ...getRestoreJobRef(restore, namespace),
-    labels: buildClusterLabels(cluster.metadata.name, "restore"),
-  };
+  const labels = buildClusterLabels(cluster.metadata.name, "restore");
+  const jobRef = { ...getRestoreJobRef(restore, namespace), labels };
   const input = { ...jobRef, store: source.resolvedStore };
   const location = source.clonePlan
     ? source.path
@@ -125,20 +123,14 @@ export async function prepareRestoredData(
     if (refusal !== undefined) return { kind: "waiting", waitsFor: refusal };
     return { kind: "running", message: `Restoring ${location}.`, isReplaying: false };
   }
-  return monitorJob(context, job, { input, location });
+  return monitorJob(context, job, input, location);
 }
 
-/** Checks the Job and creates any dependencies that it still lacks. */
 async function monitorJob(
   context: ReconcileContext,
   job: Job,
-  {
-    input,
-    location,
-  }: {
-    readonly input: RestoreJobRequest["jobRef"] & Pick<BackupJobInput, "store">;
-    readonly location: string;
-  },
+  input: RestoreJobRequest["jobRef"] & Pick<BackupJobInput, "store">,
+  location: string,
 ): Promise<RestorePreparationState> {
   const { kube, now } = context;
   const { jobState, pods } = await observeJob<SuccessfulJobResult>(kube, job, { jobRef: input, now });
@@ -160,12 +152,8 @@ async function monitorJob(
   await catchJobRejection(() => ensureJobDependencies(kube, job, input)); // A rejection is reported through the pod.
   await grantProgressReporting(kube, job, { input, pods });
   const blocked = jobState.isBlocked === true && { isBlocked: true as const };
-  return {
-    kind: "running",
-    message: describeRestoreProgress(jobState, location),
-    isReplaying: false,
-    ...blocked,
-  };
+  const message = describeRestoreProgress(jobState, location);
+  return { kind: "running", message, isReplaying: false, ...blocked };
 }
 
 export const removeRestoreJob = (
@@ -180,11 +168,8 @@ export async function mountRestoreSourceSnapshot(
 ): Promise<PodVolumes[]> {
   if (!snapshot) return [];
   const { storageClass } = cluster.spec.storage;
-  return [
-    mountSnapshotVolume(
-      await buildEphemeralSnapshotVolume(kube, snapshot, { name: "snapshot", storageClass }),
-    ),
-  ];
+  const volume = await buildEphemeralSnapshotVolume(kube, snapshot, { name: "snapshot", storageClass });
+  return [mountSnapshotVolume(volume)];
 }
 
 async function createJobOnMemberVolume(
@@ -203,7 +188,6 @@ async function createJobOnMemberVolume(
   const input: BackupJobInput = {
     ...jobRef,
     owner: getRestoreJobOwner(restore, cluster),
-
     command: clonePlan ? "clone" : "restore",
     config,
     store: source.resolvedStore,

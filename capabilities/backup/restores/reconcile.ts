@@ -301,7 +301,6 @@ async function discardData(
 
 type AgentResponse = InPlaceRestoreResponse | { readonly refusal: string } | { readonly unreachable: string };
 
-/** Sends a request to the agent of the restoring instance. */
 async function sendToAgent(
   context: ReconcileContext,
   restore: MySQLRestore,

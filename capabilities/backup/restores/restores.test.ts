@@ -63,11 +63,8 @@ describe("preparing an in-place restore", () => {
     harness.createRestore("back");
     await harness.reconcileTimes(2);
     harness.startJobs();
-    harness.finishJob(
-      harness.getRestoreJobName("back"),
-      { error: "x needs 3 GiB, and the volume has 1 GiB free" },
-      1,
-    );
+    const error = "x needs 3 GiB, and the volume has 1 GiB free";
+    harness.finishJob(harness.getRestoreJobName("back"), { error }, 1);
     await harness.reconcile();
     expect(harness.describeRestore("back")).toBe(
       "Failed: Failed to prepare the restored data: x needs 3 GiB, and the volume has 1 GiB free. The current data is unchanged.",

@@ -38,11 +38,8 @@ export function buildInProgressRestoreStatus(
     findAttemptErrorCondition(status) ??
       (isBlocked ? { ...NO_ERROR_CONDITION, message } : NO_ERROR_CONDITION),
   ];
-  return {
-    ...status,
-    observedGeneration: metadata.generation,
-    conditions: mergeConditions(status, all, now),
-  };
+  const conditions = mergeConditions(status, all, now);
+  return { ...status, observedGeneration: metadata.generation, conditions };
 }
 
 export function buildWaitingRestoreStatus(
@@ -224,11 +221,6 @@ export function buildFinishedRestoreStatus(
 ): MySQLRestoreStatus {
   const updates = buildFinalConditions(message, phase === "Failed" ? reason : undefined);
   const conditions = mergeConditions(status, updates, now);
-  return {
-    ...status,
-    phase,
-    endTime: formatRfc3339(now),
-    observedGeneration: metadata.generation,
-    conditions,
-  };
+  const endTime = formatRfc3339(now);
+  return { ...status, phase, endTime, observedGeneration: metadata.generation, conditions };
 }

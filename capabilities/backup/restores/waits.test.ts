@@ -15,7 +15,6 @@ beforeEach(() => {
   harness = new RestoreTestHarness();
 });
 
-/** What Kubernetes reports about the Job or its pod. */
 interface KubernetesReport {
   readonly objectKind: "Job" | "Pod";
   readonly reason: string;
@@ -83,19 +82,10 @@ function simulateKubernetes({ objectKind, reason, message, status = {} }: Kubern
   if (pod) harness.kube.update(pod, { metadata: { uid: "pod-1" } });
   const lastTimestamp = new Date(harness.nowMs).toISOString();
   const involvedObject = { uid: objectKind === "Pod" ? "pod-1" : "job-1" };
-  const event = {
-    type: message === "" ? "Normal" : "Warning",
-    reason,
-    message,
-    lastTimestamp,
-    involvedObject,
-  };
-  harness.kube.put({
-    ...event,
-    apiVersion: "v1",
-    kind: "Event",
-    metadata: { name: "e", namespace: "retail" },
-  });
+  const type = message === "" ? "Normal" : "Warning";
+  const event = { type, reason, message, lastTimestamp, involvedObject };
+  const metadata = { name: "e", namespace: "retail" };
+  harness.kube.put({ ...event, apiVersion: "v1", kind: "Event", metadata });
 }
 
 const refusesJobs = (): void => {
@@ -108,8 +98,10 @@ const refusesJobs = (): void => {
 
 describe("a MySQLRestore", () => {
   beforeEach(() => harness.createReadyCluster({ backup: SAMPLE_BACKUP_STORES }));
-  const conditionMessages = (name: string): string[] =>
-    (harness.getRestore(name).status?.conditions ?? []).map(({ message }) => message);
+  function expectBothConditions(expected: RegExp): void {
+    const messages = (harness.getRestore("back").status?.conditions ?? []).map(({ message }) => message);
+    expect(messages).toEqual([expect.stringMatching(expected), expect.stringMatching(expected)]);
+  }
 
   test.each(BLOCKERS)("reports %s", async (_, report, expected) => {
     harness.createRestore("back");
@@ -117,10 +109,7 @@ describe("a MySQLRestore", () => {
     simulateKubernetes(report);
     harness.nowMs += 10_000;
     await harness.reconcile();
-    expect(conditionMessages("back")).toEqual([
-      expect.stringMatching(expected),
-      expect.stringMatching(expected),
-    ]);
+    expectBothConditions(expected);
     await harness.reconcile();
     expect(harness.events("Refused")).toEqual([expect.stringMatching(expected)]);
   });
@@ -135,10 +124,7 @@ describe("a MySQLRestore", () => {
   ])("reports %s", async (_, spec, expected) => {
     harness.createRestore("back", spec);
     await harness.reconcile();
-    expect(conditionMessages("back")).toEqual([
-      expect.stringMatching(expected),
-      expect.stringMatching(expected),
-    ]);
+    expectBothConditions(expected);
   });
 
   test("reports a rejected Job", async () => {
@@ -146,10 +132,7 @@ describe("a MySQLRestore", () => {
     harness.createRestore("back");
     await harness.reconcileTimes(2);
     const expected = /^Waiting for Kubernetes to accept the Job: .*exceeded quota: jobs\.$/;
-    expect(conditionMessages("back")).toEqual([
-      expect.stringMatching(expected),
-      expect.stringMatching(expected),
-    ]);
+    expectBothConditions(expected);
   });
 
   test("fails immediately when no node can attach both volumes, however the scheduler words it", async () => {

@@ -262,11 +262,8 @@ function evaluateFaultTolerance(facts: ClusterStatusContext): ConditionFinding {
   if (spare < 1) {
     const out = voters < desiredVoters ? ` (the spec requests ${desiredVoters})` : "";
     const text = `${count}${out}.${problems} The cluster cannot tolerate another failure.`;
-    return falseCondition(
-      "FaultTolerant",
-      isSpareVoterRestarting(facts, spare) ? "Restarting" : "NoSpareVoter",
-      text,
-    );
+    const reason = isSpareVoterRestarting(facts, spare) ? "Restarting" : "NoSpareVoter";
+    return falseCondition("FaultTolerant", reason, text);
   }
   const shared =
     buildAsyncCommitCondition(facts) ?? buildSingleZoneCondition(facts) ?? buildColocationCondition(facts);

@@ -265,11 +265,8 @@ describe("a mysqld crash", () => {
 
   test("at every start is reported as Stalled, with MySQL's error", async () => {
     await harness.createReadyCluster();
-    harness.agents.updateMember("shop-2", {
-      ready: false,
-      mysqld: "starting",
-      cause: "unknown variable 'x=1'",
-    });
+    const cause = "unknown variable 'x=1'";
+    harness.agents.updateMember("shop-2", { ready: false, mysqld: "starting", cause });
     await harness.reconcile();
     expect(reasons("Stalled")).toEqual(["StartupFailed"]);
     expect(harness.condition("Stalled").message).toContain("shop-2: unknown variable");

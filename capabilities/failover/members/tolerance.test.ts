@@ -14,7 +14,6 @@ import { computeTestClusterStatus } from "../../../test/kit/controller/status";
 interface Row {
   readonly name: string;
   readonly spec: MySQLClusterSpec;
-  /** The unresponsive members. */
   readonly unresponsive?: readonly string[];
   /** The members' nodes, in spec order. Unknown by default. */
   readonly nodes?: readonly string[];

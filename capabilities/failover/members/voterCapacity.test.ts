@@ -27,14 +27,8 @@ function evaluate(type: string, { spec = {}, reports = {}, peers: views = {} }: 
   const voters = voting.map(({ name }) => `${name}.1`);
   const configuration = { term: 1, version: 1, voters, witnesses: [], k: 1 };
   const peers = voting.slice(1).map(({ name, kind }): PeerStatus => {
-    return {
-      name,
-      memberId: `${name}.1`,
-      role: kind,
-      answeredMsAgo: 50,
-      receiving: kind === "voter",
-      ...views[name],
-    };
+    const receiving = kind === "voter";
+    return { name, memberId: `${name}.1`, role: kind, answeredMsAgo: 50, receiving, ...views[name] };
   });
   const alive = 1 + peers.filter(({ answeredMsAgo }) => answeredMsAgo === 50).length;
   const quorum = { voters: voters.length, needed: Math.floor(voters.length / 2) + 1, alive };

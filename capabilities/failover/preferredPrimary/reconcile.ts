@@ -149,11 +149,8 @@ async function findManualSwitchover(
   { kube, namespace, name }: ReconcileContext,
   leader: NonNullable<ReconcileContext["members"]["leader"]>,
 ): Promise<string | undefined> {
-  const all = await kube.list<MySQLOperation>({
-    apiVersion: API_VERSION,
-    kind: MYSQLOPERATION_KIND,
-    namespace,
-  });
+  const query = { apiVersion: API_VERSION, kind: MYSQLOPERATION_KIND, namespace };
+  const all = await kube.list<MySQLOperation>(query);
   const switchovers = all.filter(
     ({ spec }) => spec.cluster === name && /^(switchover|failover)$/.test(spec.type),
   );

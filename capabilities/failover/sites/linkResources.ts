@@ -72,7 +72,6 @@ export function buildReplicationLinkService({ cluster, name }: ReconcileContext)
   };
 }
 
-/** The source that a link reads from, with the volumes that it needs for that. */
 export interface ReplicationLinkSource {
   readonly config: ClusterLinkSource | ExternalLinkSource;
   readonly volumes: readonly PodVolumes[];

@@ -132,11 +132,8 @@ test("deposes a writer that is already open beside the promoted site", async () 
 });
 
 test("a writer with a site in another Kubernetes cluster needs confirmation only after a stop", async () => {
-  const replicaOf = {
-    clusterId: EAST_CLUSTER_ID,
-    endpoints: [{ host: "db.east.example" }],
-    secretName: "east",
-  };
+  const endpoints = [{ host: "db.east.example" }];
+  const replicaOf = { clusterId: EAST_CLUSTER_ID, endpoints, secretName: "east" };
   await harness.reconcileSpec({ replicaOf });
   expect(parseWriterEpochLine(myCnf())).toBe(0);
   await harness.reconcileSpec({ replicaOf, stopped: true });

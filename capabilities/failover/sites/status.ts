@@ -121,11 +121,8 @@ function determineReplicaState(
 }
 
 /** Compares this cluster with the GTID set that the source last reported. */
-function countMissingTransactions({
-  cluster,
-  members,
-  observed: { sourceCluster },
-}: ClusterStatusContext): number {
+function countMissingTransactions({ cluster, members, observed }: ClusterStatusContext): number {
+  const { sourceCluster } = observed;
   const { executed, site: localStatus } = members.leader ?? {};
   if (localStatus?.archive) return 0;
   if (

@@ -111,11 +111,8 @@ function prepareDeletion(
   const pending = rebuild.steps.map(({ name: step }) => ({ name: step, phase: "Pending" as const }));
   // A pending removal leaves the instance in the intent, so it keeps or regains its vote.
   const isAllowed = verdict !== undefined && !("reason" in verdict);
-  const steps = withRemovalStep(
-    instance,
-    isAllowed ? (isRemoved ? "Succeeded" : "Running") : "Pending",
-    pending,
-  );
+  const phase = isAllowed ? (isRemoved ? "Succeeded" : "Running") : "Pending";
+  const steps = withRemovalStep(instance, phase, pending);
   const cancel = (cause: string): Decision => ({
     steps,
     finalOutcome: buildCancelledOutcome(`${name} was not replaced, and keeps its volume. ${cause}`),
