@@ -102,11 +102,7 @@ const STORE_COMMANDS = {
       return { ...buildJobResult(found.path, { ...found.manifest, gtids }), ...summariseAccounts(accounts) };
     }
     const { path, manifest, gtids, restoredTo, accounts } = await restorePhysicalBackup(config, dependencies);
-    return {
-      ...buildJobResult(path, { ...manifest, gtids }),
-      ...(restoredTo !== undefined && { restoredTo }),
-      ...summariseAccounts(accounts),
-    };
+    return { ...buildJobResult(path, { ...manifest, gtids }), restoredTo, ...summariseAccounts(accounts) };
   },
   "restore-test": runRestoreTest,
   async databases(
@@ -114,10 +110,7 @@ const STORE_COMMANDS = {
     dependencies: BackupJobDependencies,
   ): Promise<BackupJobResult> {
     const { path, manifest, gtids, restoredTo } = await stageRestoredDatabases(config, dependencies);
-    return {
-      ...buildJobResult(path, { ...manifest, gtids }),
-      ...(restoredTo !== undefined && { restoredTo }),
-    };
+    return { ...buildJobResult(path, { ...manifest, gtids }), restoredTo };
   },
   async list({ path = "" }: StoreCommandConfig, { store }: BackupJobDependencies): Promise<object> {
     const objects = await listStoreObjects(store, path);
@@ -157,10 +150,8 @@ const log = (text: string): void => console.error(`${new Date().toISOString()} $
 /** Commands that need no store or open it themselves. */
 const STANDALONE_COMMANDS = {
   async init(config: InitJobConfig, dependencies: CommandDependencies): Promise<object> {
-    await initialiseFromSql(config, {
-      ...dependencies,
-      store: config.store && (await openBackupStore(config.store)),
-    });
+    const store = config.store && (await openBackupStore(config.store));
+    await initialiseFromSql(config, { ...dependencies, store });
     return {};
   },
   async [JOB_COMMAND.migrate](

@@ -66,47 +66,35 @@ export function getAgentAddress(
   return ip === "" ? undefined : { ip, host: buildInstanceHostname(name, instance.name, namespace) };
 }
 
+type AgentMethod<Message, Response> = (
+  address: AgentAddress,
+  credentials: AgentTlsCredentials,
+  message: Message,
+) => Promise<Response>;
+
+type OrRefusal<Response> = Response | { readonly refusal: string };
+
 export interface AgentClient {
   /** @throws if the agent does not respond in time. */
   status(address: AgentAddress, credentials: AgentTlsCredentials): Promise<MemberStatus>;
   /** Returns the generation that the agent now has, which may be newer than the one sent. */
-  putIntent(
-    address: AgentAddress,
-    credentials: AgentTlsCredentials,
-    intent: ClusterIntent,
-  ): Promise<IntentResponse>;
+  putIntent: AgentMethod<ClusterIntent, IntentResponse>;
   /** Requests a switchover from the leader. A rejection is returned with its reason, not thrown. */
-  transfer(
-    address: AgentAddress,
-    credentials: AgentTlsCredentials,
-    message: SwitchoverRequest,
-  ): Promise<SwitchoverResponse>;
+  transfer: AgentMethod<SwitchoverRequest, SwitchoverResponse>;
   /** Starts a write test of the member's disk. Its status reports the result. */
   testDisk(address: AgentAddress, credentials: AgentTlsCredentials): Promise<void>;
   /** Replaces the agent's bundle while mysqld keeps running. @throws with the agent's reason. */
-  upgradeAgent(
-    address: AgentAddress,
-    credentials: AgentTlsCredentials,
-    bundle: AgentBundle,
-  ): Promise<AgentUpdateResponse>;
+  upgradeAgent: AgentMethod<AgentBundle, AgentUpdateResponse>;
   /**
    * Runs a step of an in-place restore on the member's volume. A rejection is returned.
    * @throws if it is unknown whether the agent received the request.
    */
-  restore(
-    address: AgentAddress,
-    credentials: AgentTlsCredentials,
-    message: InPlaceRestoreRequest,
-  ): Promise<InPlaceRestoreResponse | { readonly refusal: string }>;
+  restore: AgentMethod<InPlaceRestoreRequest, OrRefusal<InPlaceRestoreResponse>>;
   /**
    * Lists the features that the member's accounts and data use and that the given MySQL series has removed.
    * @throws AgentTooOldError
    */
-  checkUpgrade(
-    address: AgentAddress,
-    credentials: AgentTlsCredentials,
-    series: string,
-  ): Promise<readonly UpgradeFinding[]>;
+  checkUpgrade: AgentMethod<string, readonly UpgradeFinding[]>;
   /**
    * Plans a recovery from quorum loss: what this member has and what may be lost. A rejection is returned
    * with its reason.
@@ -114,57 +102,33 @@ export interface AgentClient {
   planRecovery(
     address: AgentAddress,
     credentials: AgentTlsCredentials,
-  ): Promise<QuorumRecoveryPlan | { readonly refusal: string }>;
+  ): Promise<OrRefusal<QuorumRecoveryPlan>>;
   /**
    * Executes the recovery plan with this token. @throws if it is unknown whether the agent received the
    * request.
    */
-  recover(
-    address: AgentAddress,
-    credentials: AgentTlsCredentials,
-    token: string,
-  ): Promise<QuorumRecoveryResult | { readonly refusal: string }>;
+  recover: AgentMethod<string, OrRefusal<QuorumRecoveryResult>>;
   /**
    * Starts comparing all members' data, or reports the progress. A rejection is returned. @throws
    * AgentTooOldError
    */
-  verify(
-    address: AgentAddress,
-    credentials: AgentTlsCredentials,
-    message: DataVerificationRequest,
-  ): Promise<DataVerificationReport | { readonly refusal: string }>;
+  verify: AgentMethod<DataVerificationRequest, OrRefusal<DataVerificationReport>>;
   /**
    * Sends a promotion step to the leader of a source or replica cluster.
    * @throws AgentTooOldError, or an error with the agent's reason.
    */
-  sendSiteCommand(
-    address: AgentAddress,
-    credentials: AgentTlsCredentials,
-    request: WriterRoleRequest,
-  ): Promise<WriterRoleResponse>;
+  sendSiteCommand: AgentMethod<WriterRoleRequest, WriterRoleResponse>;
   /** Returns the leader's report on the `count` declared accounts and databases. @throws AgentTooOldError */
   accounts(address: AgentAddress, credentials: AgentTlsCredentials, count: number): Promise<AccountsReport>;
   /**
    * Sends the declared accounts and databases to the leader.
    * @throws AgentTooOldError, or an error with the agent's reason if it is not the leader.
    */
-  putAccounts(
-    address: AgentAddress,
-    credentials: AgentTlsCredentials,
-    message: DesiredAccounts,
-  ): Promise<AccountsReport>;
+  putAccounts: AgentMethod<DesiredAccounts, AccountsReport>;
   /** Changes nothing, and also works on a replica cluster. @throws AgentTooOldError before 0.4.0. */
-  inspectAccounts(
-    address: AgentAddress,
-    credentials: AgentTlsCredentials,
-    message: AccountsInspectionRequest,
-  ): Promise<AccountsInspection>;
+  inspectAccounts: AgentMethod<AccountsInspectionRequest, AccountsInspection>;
   /** Sends further passwords of declared accounts to a member. @throws AgentTooOldError */
-  putPasswords(
-    address: AgentAddress,
-    credentials: AgentTlsCredentials,
-    passwords: PasswordsRequest,
-  ): Promise<PasswordsResponse>;
+  putPasswords: AgentMethod<PasswordsRequest, PasswordsResponse>;
 }
 
 /** The agent's release does not support the request (api/wire/earlierReleases.ts). */
@@ -288,14 +252,11 @@ export class HttpAgentClient implements AgentClient {
     { code, sha256 }: AgentBundle,
   ): Promise<AgentUpdateResponse> {
     const headers = { "content-type": "application/octet-stream", "x-sha256": sha256 };
-    const request = {
-      method: "PUT",
-      path: "/v1/agent",
-      payload: code,
-      headers,
+    const request = { method: "PUT", path: "/v1/agent", payload: code, headers };
+    const { status, body } = await this.call(address, credentials, {
+      ...request,
       timeoutMs: UPGRADE_TIMEOUT_MS,
-    };
-    const { status, body } = await this.call(address, credentials, request);
+    });
     return parseAgentUpgradeResponse(status, body);
   }
 
@@ -437,15 +398,8 @@ export class HttpAgentClient implements AgentClient {
     const agent = this.getHttpsAgent(host, credentials);
     const failed = (reason: string): Error => new Error(`${method} ${path} on ${host} failed: ${reason}`);
     const where = { address: ip, port: this.port, servername: host };
-    const { status, body } = await sendHttpsRequest(agent, {
-      ...where,
-      method,
-      path,
-      body: payload,
-      headers,
-      timeoutMs,
-      maxBytes,
-    }).catch((error: unknown) => {
+    const request = { ...where, method, path, body: payload, headers, timeoutMs, maxBytes };
+    const { status, body } = await sendHttpsRequest(agent, request).catch((error: unknown) => {
       const code = (error as { readonly code?: unknown } | null)?.code;
       if (UNTRUSTED_CERTIFICATE_CODES.has(code))
         throw new AgentCertificateError(failed(getErrorMessage(error)).message);

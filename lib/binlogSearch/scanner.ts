@@ -93,10 +93,8 @@ class BinlogScanner {
       }
       const header = parseTransactionHeader(type, body);
       if (header.bytes < length) throw new Error(`transaction ${header.gtid} has an invalid length`);
-      if (
-        matchesTimeFilter(this.search.filter, header.committedMicros) &&
-        this.search.includesGtid(header.gtid)
-      )
+      const { filter, includesGtid } = this.search;
+      if (matchesTimeFilter(filter, header.committedMicros) && includesGtid(header.gtid))
         await this.readTransaction(window, header, offset + header.bytes);
       window.skipTo(offset + header.bytes);
     }
@@ -163,9 +161,8 @@ class BinlogScanner {
   ): Promise<void> {
     const idEnd = EVENT_HEADER_BYTES + TABLE_ID_BYTES;
     if (!window.has(idEnd)) await window.require(idEnd);
-    const table = this.tables.get(
-      window.buffer.readUIntLE(window.position + EVENT_HEADER_BYTES, TABLE_ID_BYTES),
-    );
+    const id = window.buffer.readUIntLE(window.position + EVENT_HEADER_BYTES, TABLE_ID_BYTES);
+    const table = this.tables.get(id);
     if (table === undefined) throw new Error("a row event has no table map");
     const counter = matchesKindFilter(this.search.filter, kind) ? table.counter : undefined;
     changes.addRows(kind, table.database, table.name, counter && (await counter.count(window, end)));

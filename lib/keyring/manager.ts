@@ -90,10 +90,8 @@ export class KeyringManager {
       const { datadir, command, encryption } = this.options;
       const opened = await this.open();
       const server = await ensureServerUuid(datadir);
-      const desired = (this.needsRotation(opened.sealed) ? addRotationKeys : ensureServerKeys)(
-        opened.keyring,
-        server,
-      );
+      const addKeys = this.needsRotation(opened.sealed) ? addRotationKeys : ensureServerKeys;
+      const desired = addKeys(opened.keyring, server);
       if (desired !== opened.keyring) await this.store(desired, opened);
       else if (!opened.usesCurrentKey)
         await this.store(desired, opened).catch((error) => this.reportProblem(error));
@@ -207,13 +205,9 @@ export class KeyringManager {
       const secretKey = await read().catch((error: unknown) => void problems.push(getErrorMessage(error)));
       const text = secretKey && (await unsealKeyring(sealed, secretKey));
       if (secretKey === undefined || text === undefined) continue;
-      if (name === "current") await this.recordSealingKey(secretKey, sealed.rotation);
-      return {
-        keyring: parseKeyring(text),
-        sealed,
-        usesCurrentKey: name === "current",
-        unsealingKey: secretKey,
-      };
+      const usesCurrentKey = name === "current";
+      if (usesCurrentKey) await this.recordSealingKey(secretKey, sealed.rotation);
+      return { keyring: parseKeyring(text), sealed, usesCurrentKey, unsealingKey: secretKey };
     }
     // After a container restart, the keyring is still in the memory-backed folder.
     const plaintext = await readFile(getPlaintextKeyringPath(encryption.folder), "utf8").catch(() => "");
@@ -244,10 +238,8 @@ export class KeyringManager {
 
   private async recordSealingKey(secretKey: Buffer, rotation: string | undefined): Promise<void> {
     this.sealingKey = secretKey;
-    this.status = {
-      closedBy: await computeKeyFingerprint(secretKey),
-      ...(rotation !== undefined && { rotation }),
-    };
+    const closedBy = await computeKeyFingerprint(secretKey);
+    this.status = { closedBy, ...(rotation !== undefined && { rotation }) };
   }
 }
 
@@ -262,9 +254,7 @@ async function resealKeyrings(datadirs: readonly string[], former: Buffer, prese
     const text = sealed && (await unsealKeyring(sealed, former));
     if (text === undefined) continue;
     const { rotation } = sealed ?? {};
-    await writeSealedKeyring(datadir, {
-      ...(await sealKeyring(text, present)),
-      ...(rotation !== undefined && { rotation }),
-    });
+    const resealed = await sealKeyring(text, present);
+    await writeSealedKeyring(datadir, { ...resealed, ...(rotation !== undefined && { rotation }) });
   }
 }

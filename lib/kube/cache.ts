@@ -116,7 +116,7 @@ export class KubeObjectCache {
   }
 
   /** True if the kind is watched without a label selector, so that a cache miss proves absence. */
-  private watchesAllObjects({ apiVersion, kind }: Pick<KubeObjectRef, "apiVersion" | "kind">): boolean {
+  private watchesAllObjects({ apiVersion, kind }: WatchedKubeKind): boolean {
     const found = this.findInformers({ apiVersion, kind });
     return found.length > 0 && found.every(({ query }) => query.requiredLabels === undefined);
   }
@@ -139,11 +139,7 @@ export class KubeObjectCache {
     return matching && requireAll(matching.filter(isClusterSecret).map((secret) => this.secrets.get(secret)));
   }
 
-  private findInformers({
-    apiVersion,
-    kind,
-    namespace,
-  }: Pick<KubeListQuery, "apiVersion" | "kind" | "namespace">): KubeInformer[] {
+  private findInformers({ apiVersion, kind, namespace }: KubeListQuery): KubeInformer[] {
     return this.informers.filter(
       ({ query }) =>
         query.kind === kind &&

@@ -19,6 +19,7 @@ import {
   type KubeClient,
   type KubeListPage,
   type KubeListQuery,
+  type KubePageRequest,
   type KubeWatchSource,
   type KubeWatchListener,
   type KubeDeleteOptions,
@@ -50,12 +51,8 @@ function pluralise(kind: string): string {
  *
  * @throws KubeError if a name would escape its path segment, as `../../other/secrets/key` would.
  */
-export function buildKubeApiPath({
-  apiVersion,
-  kind,
-  namespace,
-  name,
-}: Omit<KubeObjectRef, "name"> & { name?: string }): string {
+export function buildKubeApiPath(ref: Omit<KubeObjectRef, "name"> & { name?: string }): string {
+  const { apiVersion, kind, namespace, name } = ref;
   const root = apiVersion.includes("/") ? `/apis/${apiVersion}` : `/api/${apiVersion}`;
   const segment = (text: string): string => `/${encodePathSegment(text, kind)}`;
   const scope = namespace === undefined || CLUSTER_SCOPED.has(kind) ? "" : `/namespaces${segment(namespace)}`;
@@ -144,44 +141,28 @@ export class HttpKubeClient implements KubeClient, KubeWatchSource {
   async create(object: KubeObject): Promise<KubeObject | false> {
     const ref = toObjectRef(object);
     const path = `${buildKubeApiPath({ ...ref, name: undefined })}?fieldManager=${this.fieldManager}&fieldValidation=Strict`;
-    const call: ApiRequest = {
-      method: "POST",
-      path,
-      body: object,
-      action: `create ${describeObjectRef(ref)}`,
-    };
-    return ((await ignoreStatus(409, this.send(call))) as KubeObject | undefined) ?? false;
+    const action = `create ${describeObjectRef(ref)}`;
+    const created = await ignoreStatus(409, this.send({ method: "POST", path, body: object, action }));
+    return (created as KubeObject | undefined) ?? false;
   }
 
   /** @returns what `create` would store, after all webhooks; nothing is stored. */
   async dryRunCreate<T extends KubeObject>(object: T): Promise<T> {
     const ref = toObjectRef(object);
     const path = `${buildKubeApiPath({ ...ref, name: undefined })}?fieldManager=${this.fieldManager}&dryRun=All`;
-    return (await this.send({
-      method: "POST",
-      path,
-      body: object,
-      action: `dry-run create ${describeObjectRef(ref)}`,
-    })) as T;
+    const action = `dry-run create ${describeObjectRef(ref)}`;
+    return (await this.send({ method: "POST", path, body: object, action })) as T;
   }
 
   async get<T extends KubeObject>(ref: KubeObjectRef, maxBytes?: number): Promise<T | undefined> {
-    const call: ApiRequest = {
-      method: "GET",
-      path: buildKubeApiPath(ref),
-      action: `get ${describeObjectRef(ref)}`,
-      maxBytes,
-    };
+    const action = `get ${describeObjectRef(ref)}`;
+    const call: ApiRequest = { method: "GET", path: buildKubeApiPath(ref), action, maxBytes };
     return (await ignoreStatus(404, this.send(call))) as T | undefined;
   }
 
   async list<T extends KubeObject>(query: KubeListQuery): Promise<T[]> {
     try {
-      return (await readAllPages(
-        (pageOptions) => this.page(query, pageOptions),
-        query,
-        isStatus(410),
-      )) as T[];
+      return (await readAllPages((request) => this.page(query, request), query, isStatus(410))) as T[];
     } catch (error) {
       if (!(error instanceof ListTooLargeError)) throw error;
       throw new KubeError(TOO_LARGE, `list ${query.kind}`, error.message, { cause: error });
@@ -189,7 +170,7 @@ export class HttpKubeClient implements KubeClient, KubeWatchSource {
   }
 
   async patch<T extends KubeObject>(ref: KubeObjectRef, change: object): Promise<T> {
-    return this.sendPatch(ref, change, "");
+    return this.sendPatch(ref, change);
   }
 
   /** @returns what `patch` would store, after all webhooks; nothing is stored. */
@@ -197,12 +178,8 @@ export class HttpKubeClient implements KubeClient, KubeWatchSource {
     return this.sendPatch(ref, change, "&dryRun=All");
   }
 
-  private async sendPatch<T extends KubeObject>(
-    ref: KubeObjectRef,
-    change: object,
-    extraParams: string,
-  ): Promise<T> {
-    const path = `${buildKubeApiPath(ref)}?fieldManager=${this.fieldManager}${extraParams}`;
+  private async sendPatch<T extends KubeObject>(ref: KubeObjectRef, change: object, params = ""): Promise<T> {
+    const path = `${buildKubeApiPath(ref)}?fieldManager=${this.fieldManager}${params}`;
     const call = { method: "PATCH", path, contentType: MERGE_PATCH, body: change } as const;
     return (await this.send({ ...call, action: `patch ${describeObjectRef(ref)}` })) as T;
   }
@@ -211,11 +188,8 @@ export class HttpKubeClient implements KubeClient, KubeWatchSource {
     const path = `${buildKubeApiPath(pod)}/resize?fieldManager=${this.fieldManager}`;
     // A strategic merge patch matches containers by name, whereas a JSON merge patch would replace the list.
     const call = { method: "PATCH", path, contentType: STRATEGIC_MERGE_PATCH } as const;
-    await this.send({
-      ...call,
-      body: { spec: { containers: [container] } },
-      action: `resize ${describeObjectRef(pod)}`,
-    });
+    const body = { spec: { containers: [container] } };
+    await this.send({ ...call, body, action: `resize ${describeObjectRef(pod)}` });
   }
 
   async patchStatus(ref: KubeObjectRef, status: object, resourceVersion?: string): Promise<KubeObject> {
@@ -250,41 +224,29 @@ export class HttpKubeClient implements KubeClient, KubeWatchSource {
   ): Promise<void> {
     const preconditions =
       (uid ?? resourceVersion) === undefined ? {} : { preconditions: { uid, resourceVersion } };
-    const options = { ...deleteOptions, ...preconditions };
-    const body = { apiVersion: "v1", kind: "DeleteOptions", ...options };
-    const call: ApiRequest = {
-      method: "DELETE",
-      path: buildKubeApiPath(ref),
-      body,
-      action: `delete ${describeObjectRef(ref)}`,
-    };
+    const body = { apiVersion: "v1", kind: "DeleteOptions", ...deleteOptions, ...preconditions };
+    const action = `delete ${describeObjectRef(ref)}`;
+    const call: ApiRequest = { method: "DELETE", path: buildKubeApiPath(ref), body, action };
     const deletion = ignoreStatus(404, this.send(call));
     // If the UID is the only precondition, 409 means that the intended object is already gone.
     await (uid === undefined || resourceVersion !== undefined ? deletion : ignoreStatus(409, deletion));
   }
 
-  page(query: KubeListQuery, pageOptions: Parameters<ListPageReader>[0]): Promise<KubeListPage> {
+  page(query: KubeListQuery, pageOptions: KubePageRequest): Promise<KubeListPage> {
     const read: ListPageReader = (one) => this.fetchPage(query, one);
     return query.maxBytes === undefined
       ? readPageWithinSizeLimit(read, pageOptions, isStatus(TOO_LARGE))
       : read(pageOptions);
   }
 
-  private async fetchPage(
-    query: KubeListQuery,
-    { limit, continueToken }: Parameters<ListPageReader>[0],
-  ): Promise<KubeListPage> {
+  private async fetchPage(query: KubeListQuery, request: KubePageRequest): Promise<KubeListPage> {
+    const { limit, continueToken } = request;
     const more = continueToken === undefined ? "" : `&continue=${encodeURIComponent(continueToken)}`;
     const path = `${buildKubeApiPath(query)}?${buildSelectorParams(query)}&limit=${limit}${more}`;
     const accept = query.metadataOnly && { accept: buildMetadataAcceptHeader("PartialObjectMetadataList") };
     const { apiVersion, kind, maxBytes } = query;
-    const { body } = await this.sendWithRetries({
-      method: "GET",
-      path,
-      action: `list ${kind}`,
-      maxBytes,
-      ...accept,
-    });
+    const action = `list ${kind}`;
+    const { body } = await this.sendWithRetries({ method: "GET", path, action, maxBytes, ...accept });
     const list = JSON.parse(body) as {
       readonly metadata: { readonly resourceVersion: string; readonly continue?: string };
       readonly items?: readonly KubeObject[];

@@ -46,11 +46,12 @@ const POD_DEPENDENCIES = [
 ] as const;
 
 describe("a new cluster", () => {
+  beforeEach(() => void harness.kube.put(buildSampleCluster()));
+
   test.each(POD_DEPENDENCIES)(
     "reports a quota that blocks a %s once, and recovers when it is raised",
     async (_, pattern, expected) => {
       rejection = { pattern, status: 403, reason: QUOTA };
-      harness.kube.put(buildSampleCluster());
       await fail(4);
       const stalled = harness.condition("Stalled");
       expect(stalled).toMatchObject({ status: "True", reason: "QuotaExceeded" });
@@ -59,9 +60,7 @@ describe("a new cluster", () => {
       expect(harness.condition("Ready")).toMatchObject({ status: "False", reason: "QuotaExceeded" });
       expect(phase()).toBe("Failed");
       expect(harness.events("Refused")).toEqual([stalled.message]);
-      expect(
-        harness.kube.all("Event").find((event) => "count" in event && event.count !== 1),
-      ).toBeUndefined();
+      expect(harness.kube.all("Event").find((one) => "count" in one && one.count !== 1)).toBeUndefined();
       rejection = undefined;
       await harness.reconcile();
       expect(harness.condition("Stalled").status).toBe("False");
@@ -72,7 +71,6 @@ describe("a new cluster", () => {
 
   test("quotes the message of a policy that rejects an object", async () => {
     rejection = { pattern: /StatefulSet retail\/shop-1/, status: 400, reason: POLICY };
-    harness.kube.put(buildSampleCluster());
     await fail(1);
     expect(harness.condition("Stalled")).toEqual({
       status: "True",
@@ -84,12 +82,8 @@ describe("a new cluster", () => {
   });
 
   test("quotes only two of many rejections, so that the remedy is not cut off", async () => {
-    rejection = {
-      pattern: /Service|ConfigMap|Role|Budget|StatefulSet/,
-      status: 422,
-      reason: "invalid label ".repeat(40),
-    };
-    harness.kube.put(buildSampleCluster());
+    const reason = "invalid label ".repeat(40);
+    rejection = { pattern: /Service|ConfigMap|Role|Budget|StatefulSet/, status: 422, reason };
     await fail(1);
     const { message } = harness.condition("Stalled");
     expect(message?.match(/retail\//g)).toHaveLength(2);
@@ -99,7 +93,6 @@ describe("a new cluster", () => {
   test("does not blame a policy when its namespace is being deleted", async () => {
     const reason = "unable to create new content in namespace retail because it is being terminated";
     rejection = { pattern: /StatefulSet/, status: 403, reason };
-    harness.kube.put(buildSampleCluster());
     await fail(1);
     expect(harness.condition("Stalled").message).toBe(
       "The namespace is being deleted, with everything in it.",
@@ -108,7 +101,6 @@ describe("a new cluster", () => {
 
   test("is still created if no pod depends on the rejected object", async () => {
     rejection = { pattern: /PodDisruptionBudget/, status: 403, reason: QUOTA };
-    harness.kube.put(buildSampleCluster());
     await fail(1);
     expect(harness.listStatefulSetNames()).toHaveLength(3);
     expect(phase()).toBe("Creating");
@@ -123,7 +115,6 @@ describe("a new cluster", () => {
     [403, "status unknown for quota: tiny, resources: services"],
   ])("is not stalled by the transient error %i %s", async (status, reason) => {
     rejection = { pattern: /Service|StatefulSet/, status, reason };
-    harness.kube.put(buildSampleCluster());
     await fail(2);
     expect(harness.condition("Stalled").status).toBe("False");
     expect(phase()).toBe("Creating");

@@ -31,6 +31,8 @@ beforeEach(() => {
 
 const stored = (object: KubeObject) =>
   JSON.stringify(harness.kube.find(describeObjectRef(toObjectRef(object))));
+const stalledMessage = () => harness.condition("Stalled").message;
+const clusterLabel = (key: string) => harness.kube.find(key)?.metadata.labels?.["porpoise.dev/cluster"];
 
 /** Creates a cluster alongside the object and reconciles twice. Returns the object's original JSON. */
 async function createClusterAlongside(object: KubeObject, spec: MySQLClusterSpec = {}): Promise<string> {
@@ -83,9 +85,7 @@ describe("a new cluster with a pre-existing object", () => {
     const before = await createClusterAlongside(object);
     expect(stored(object)).toBe(before);
     expect(harness.listStatefulSetNames()).toHaveLength(3);
-    expect(harness.condition("Stalled").message).toContain(
-      `${kind} retail/${name} is not managed by Porpoise`,
-    );
+    expect(stalledMessage()).toContain(`${kind} retail/${name} is not managed by Porpoise`);
     expect(harness.cluster().status?.phase).toBe("Creating");
   });
 
@@ -99,9 +99,7 @@ describe("a new cluster with a pre-existing object", () => {
       await harness.reconcile();
       expect(harness.condition("Stalled").status).toBe("False");
       expect(harness.listStatefulSetNames()).toHaveLength(3);
-      expect(harness.kube.find(describeObjectRef(toObjectRef(object)))?.metadata.labels).toMatchObject({
-        "porpoise.dev/cluster": "shop",
-      });
+      expect(clusterLabel(`${kind} retail/${name}`)).toBe("shop");
     },
   );
 
@@ -119,9 +117,7 @@ describe("a new cluster with a pre-existing object", () => {
   test("reports two conflicting objects together", async () => {
     harness.kube.put(foreign("ConfigMap", "shop-config"));
     await createClusterAlongside(foreign("Service", "shop"));
-    expect(harness.condition("Stalled").message).toMatch(
-      /ConfigMap retail\/shop-config.*Service retail\/shop is/,
-    );
+    expect(stalledMessage()).toMatch(/ConfigMap retail\/shop-config.*Service retail\/shop is/);
   });
 });
 
@@ -132,9 +128,7 @@ describe("when a reconciler fails", () => {
     harness.kube.put(buildSampleCluster());
     for (let i = 0; i < 2; i++) await expect(harness.reconcile()).rejects.toThrow("refused by the test");
     expect(harness.listStatefulSetNames()).toEqual([]);
-    expect(harness.condition("Stalled").message).toContain(
-      "Service retail/shop-primary is not managed by Porpoise",
-    );
+    expect(stalledMessage()).toContain("Service retail/shop-primary is not managed by Porpoise");
   });
 
   test("no pods are created until it has checked the ownership of its objects", async () => {
@@ -182,7 +176,7 @@ describe("a name conflict with another cluster", () => {
     const object = foreign(kind, name, owner);
     const before = await createClusterAlongside(object);
     expect(stored(object)).toBe(before);
-    expect(harness.condition("Stalled").message).toContain(
+    expect(stalledMessage()).toContain(
       `${kind} retail/${name} belongs to cluster ${owner} and was not modified. Use a different name for one of the two clusters.`,
     );
   });
@@ -192,20 +186,11 @@ describe("a name conflict with another cluster", () => {
     const object = foreign("Service", "shop-eu", "shop-eu");
     const before = await createClusterAlongside(object, { readReplicas: [{ name: "eu" }, { name: "us" }] });
     expect(stored(object)).toBe(before);
-    expect(harness.listStatefulSetNames().sort()).toEqual([
-      "shop-0",
-      "shop-1",
-      "shop-2",
-      "shop-eu-0",
-      "shop-us-0",
-    ]);
-    expect(harness.kube.find("StatefulSet retail/shop-eu-0")?.metadata.labels).toMatchObject({
-      "porpoise.dev/cluster": "shop-eu",
-    });
-    expect(harness.condition("Stalled").message).toContain(
-      "Service retail/shop-eu belongs to cluster shop-eu",
-    );
-    expect(harness.condition("Stalled").message).not.toContain("No pods");
+    const names = harness.listStatefulSetNames().sort();
+    expect(names).toEqual(["shop-0", "shop-1", "shop-2", "shop-eu-0", "shop-us-0"]);
+    expect(clusterLabel("StatefulSet retail/shop-eu-0")).toBe("shop-eu");
+    expect(stalledMessage()).toContain("Service retail/shop-eu belongs to cluster shop-eu");
+    expect(stalledMessage()).not.toContain("No pods");
   });
 });
 
@@ -251,9 +236,7 @@ describe("a running cluster", () => {
     harness.nowMs += 30_000;
     await harness.reconcile();
     expect(harness.condition("Stalled").status).toBe("False");
-    expect(harness.kube.find("Service retail/shop")?.metadata.labels).toMatchObject({
-      "porpoise.dev/cluster": "shop",
-    });
+    expect(clusterLabel("Service retail/shop")).toBe("shop");
   });
 
   test("does not delete a foreign EndpointSlice when a pool is removed", async () => {
@@ -297,9 +280,7 @@ describe("a running cluster", () => {
     harness.nowMs += 70 * 24 * 3_600_000;
     await harness.reconcile();
     expect(agentSecret()).not.toBe(before);
-    expect(harness.kube.find("Secret retail/shop-agent")?.metadata.labels).toMatchObject({
-      "porpoise.dev/cluster": "shop",
-    });
+    expect(clusterLabel("Secret retail/shop-agent")).toBe("shop");
     expect(harness.condition("Stalled").status).toBe("False");
     expect(harness.condition("Available").status).toBe("True");
   });
@@ -333,9 +314,7 @@ describe("a running cluster", () => {
     await harness.reconcile();
     expect(stored(object)).toBe(before);
     expect(tries).toBe(0);
-    expect(harness.condition("Stalled").message).toContain(
-      "Secret retail/shop-tls is not managed by Porpoise",
-    );
+    expect(stalledMessage()).toContain("Secret retail/shop-tls is not managed by Porpoise");
     expect(harness.condition("TLSValid").status).toBe("Unknown");
     expect(harness.condition("Available").status).toBe("True");
   });

@@ -271,7 +271,5 @@ function getClusterKey({ metadata }: KubeObject): string | undefined {
 }
 
 function requireFullObjects(entries: readonly CacheEntry[]): KubeObject[] | undefined {
-  return entries.every(({ isFullyCached }) => isFullyCached)
-    ? entries.map(({ object }) => object)
-    : undefined;
+  return entries.every((one) => one.isFullyCached) ? entries.map(({ object }) => object) : undefined;
 }

@@ -3,13 +3,10 @@
  * namespace must not exhaust the controller's memory.
  */
 import type { KubeObject } from "./objects";
-import type { KubeListPage, KubeListQuery } from "./port";
+import type { KubeListPage, KubeListQuery, KubePageRequest } from "./port";
 
-/** Reads at most `limit` objects, starting at `continueToken`. */
-export type ListPageReader = (options: {
-  readonly limit: number;
-  readonly continueToken?: string;
-}) => Promise<KubeListPage>;
+export type ListPageReader = (request: KubePageRequest) => Promise<KubeListPage>;
+type ListLimits = Pick<KubeListQuery, "trim" | "maxItems" | "maxBytes">;
 
 const PAGE_SIZE = 500;
 /** Applies to untrimmed lists, and is more than any cluster needs. */
@@ -30,15 +27,13 @@ export class ListTooLargeError extends Error {
  */
 export async function readPageWithinSizeLimit(
   read: ListPageReader,
-  { limit, continueToken }: Parameters<ListPageReader>[0],
+  { limit, continueToken }: KubePageRequest,
   isTooLong: (error: unknown) => boolean,
 ): Promise<KubeListPage> {
   for (let size = limit; ; size = Math.ceil(size / 4)) {
     try {
-      return {
-        ...(await read({ limit: size, ...(continueToken !== undefined && { continueToken }) })),
-        limit: size,
-      };
+      const page = await read({ limit: size, ...(continueToken !== undefined && { continueToken }) });
+      return { ...page, limit: size };
     } catch (error) {
       if (size === 1 || !isTooLong(error)) throw error;
     }
@@ -51,39 +46,27 @@ export async function readPageWithinSizeLimit(
  */
 export async function readAllPages(
   read: ListPageReader,
-  {
-    trim,
-    maxItems = Infinity,
-    maxBytes = MAX_LIST_BYTES,
-  }: Pick<KubeListQuery, "trim" | "maxItems" | "maxBytes">,
+  limits: ListLimits,
   isExpired: (error: unknown) => boolean,
 ): Promise<KubeObject[]> {
   for (let tries = 1; ; tries += 1) {
     try {
-      return await readOnce(read, { trim, maxItems, maxBytes });
+      return await readOnce(read, limits);
     } catch (error) {
       if (tries === MAX_ATTEMPTS || !isExpired(error)) throw error;
     }
   }
 }
 
-async function readOnce(
-  read: ListPageReader,
-  {
-    trim,
-    maxItems,
-    maxBytes,
-  }: { readonly trim?: KubeListQuery["trim"]; readonly maxItems: number; readonly maxBytes: number },
-): Promise<KubeObject[]> {
+async function readOnce(read: ListPageReader, limits: ListLimits): Promise<KubeObject[]> {
+  const { trim, maxItems = Infinity, maxBytes = MAX_LIST_BYTES } = limits;
   const found: KubeObject[] = [];
   let bytes = 0;
   let page: KubeListPage | undefined;
   do {
     const limit = Math.min(PAGE_SIZE, page?.limit ?? PAGE_SIZE, maxItems - found.length);
-    page = await read({
-      limit,
-      ...(page?.continueToken !== undefined && { continueToken: page.continueToken }),
-    });
+    const continueToken: string | undefined = page?.continueToken;
+    page = await read({ limit, ...(continueToken !== undefined && { continueToken }) });
     for (const object of page.items) found.push(trim ? trim(object) : object);
     bytes += trim ? 0 : (page.bytes ?? 0);
     if (bytes > maxBytes) throw new ListTooLargeError(maxBytes);

@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from "vitest";
 import { LABEL } from "../../api/kinds/labels";
-import { KubeObjectCache } from "./cache";
+import { KubeObjectCache, type WatchedKubeKind } from "./cache";
 import { KubeInformer } from "./informer";
 import { readAllPages, readPageWithinSizeLimit, ListTooLargeError } from "./lists";
 import { SecretRedactor } from "./log";
@@ -12,7 +12,7 @@ import type { KubeObject, Secret } from "./objects";
 import { readClusterSecrets } from "../../capabilities/core/cluster/secrets/secrets";
 import { FakeKube, buildSampleCluster } from "../../test/kit/controller/fakes";
 import { trimToOperationSummary, withoutThirdPartyMetadata } from "./trim";
-import type { KubeListPage, KubeListQuery, KubeWatchSource } from "./port";
+import type { KubeListPage, KubeListQuery, KubePageRequest, KubeWatchSource } from "./port";
 
 const object = (namespace: string, name: string, size = 0, kind = "Pod"): KubeObject =>
   ({
@@ -24,21 +24,15 @@ const object = (namespace: string, name: string, size = 0, kind = "Pod"): KubeOb
 
 /** A fake API server that serves these objects and fails on responses above a size limit. */
 class Server implements KubeWatchSource {
-  readonly pageRequests: { limit: number; continueToken?: string }[] = [];
+  readonly pageRequests: KubePageRequest[] = [];
   constructor(
     private readonly objects: readonly KubeObject[],
     private readonly maxPageBytes = Infinity,
   ) {}
 
-  page(query: KubeListQuery, part: { limit: number; continueToken?: string }): Promise<KubeListPage> {
+  page(query: KubeListQuery, part: KubePageRequest): Promise<KubeListPage> {
     const all = this.objects.filter(({ kind }) => kind === query.kind);
-    const read = async ({
-      limit,
-      continueToken = "0",
-    }: {
-      limit: number;
-      continueToken?: string;
-    }): Promise<KubeListPage> => {
+    const read = async ({ limit, continueToken = "0" }: KubePageRequest): Promise<KubeListPage> => {
       this.pageRequests.push({ limit, continueToken });
       const from = Number(continueToken);
       const items = all.slice(from, from + limit);
@@ -74,6 +68,15 @@ async function runInformer(objects: readonly KubeObject[], maxPageBytes?: number
   return { server, informer, listed };
 }
 
+async function syncCache(server: Server, kinds: readonly WatchedKubeKind[] = []): Promise<KubeObjectCache> {
+  const hooks = { onChange: () => undefined, onError: () => undefined };
+  const cache = new KubeObjectCache(server, [], { hooks, kinds, notifyOnlyQueries: [] });
+  cache.start();
+  expect(await cache.whenSynced(2_000)).toBe(true);
+  cache.stop();
+  return cache;
+}
+
 const many = (count: number, size: number, namespace = "sales") =>
   Array.from({ length: count }, (_, i) => object(namespace, `p${i}`, size));
 
@@ -89,7 +92,7 @@ describe("a list", () => {
 
   test("has a size limit unless its objects are trimmed", async () => {
     const huge = many(60, 1_000_000);
-    const read = (part: { limit: number; continueToken?: string }) =>
+    const read = (part: KubePageRequest) =>
       new Server(huge, 8_000_000).page({ kind: "Pod" } as KubeListQuery, part);
     await expect(readAllPages(read, {}, () => false)).rejects.toThrow(ListTooLargeError);
     expect(await readAllPages(read, { maxItems: 5 }, () => false)).toHaveLength(5);
@@ -127,15 +130,7 @@ describe("a namespace's cache", () => {
       ...object("sales", name, size, "MySQLCluster"),
       apiVersion: "porpoise.dev/v1",
     });
-    const server = new Server([cluster("large", 200_000), cluster("shop", 10)]);
-    const cache = new KubeObjectCache(server, [], {
-      hooks: { onChange: () => undefined, onError: () => undefined },
-      kinds: [],
-      notifyOnlyQueries: [],
-    });
-    cache.start();
-    expect(await cache.whenSynced(2_000)).toBe(true);
-    cache.stop();
+    const cache = await syncCache(new Server([cluster("large", 200_000), cluster("shop", 10)]));
     const all = { apiVersion: "porpoise.dev/v1", kind: "MySQLCluster" };
     expect(cache.list(all)).toBeUndefined();
     const named = cache.list({ ...all, metadataOnly: true }) ?? [];
@@ -180,15 +175,7 @@ describe("Secrets", () => {
     const server = new Server(secrets);
     const page = server.page.bind(server);
     server.page = (query, part) => (queries.push(query), page(query, part));
-    const cache = new KubeObjectCache(server, [], {
-      hooks: { onChange: () => undefined, onError: () => undefined },
-      kinds: [{ apiVersion: "v1", kind: "Secret" }],
-      notifyOnlyQueries: [],
-    });
-    cache.start();
-    expect(await cache.whenSynced(2_000)).toBe(true);
-    cache.stop();
-    return { cache, queries };
+    return { cache: await syncCache(server, [{ apiVersion: "v1", kind: "Secret" }]), queries };
   }
 
   test("are watched by metadata only, and cached from a read until they change", async () => {

@@ -10,10 +10,13 @@ const POD = { apiVersion: "v1", kind: "Pod", namespace: "retail", name: "shop-0-
 let server: Server;
 let kube: HttpKubeClient;
 let requests: string[];
+let lines: string[];
 let respond: (response: ServerResponse) => void;
+const onLine = (text: string): void => void lines.push(text);
 
 beforeEach(async () => {
   requests = [];
+  lines = [];
   server = createServer((request, response) => {
     requests.push(request.url ?? "");
     respond(response);
@@ -31,16 +34,11 @@ afterEach(() => {
 });
 
 test("reassembles pod log lines across chunks, including an unterminated last line", async () => {
-  const lines: string[] = [];
   respond = (response) => {
     response.write("one\ntw");
     response.end("o\n\nthree");
   };
-  await kube.streamPodLog(
-    POD,
-    { container: "mysql", tailLines: "3" },
-    { onLine: (text) => void lines.push(text) },
-  );
+  await kube.streamPodLog(POD, { container: "mysql", tailLines: "3" }, { onLine });
   expect(lines).toEqual(["one", "two", "three"]);
   expect(requests).toEqual(["/api/v1/namespaces/retail/pods/shop-0-0/log?container=mysql&tailLines=3"]);
 });
@@ -56,12 +54,8 @@ test("a rejected pod log request reports the server's message", async () => {
 });
 
 test("an unscheduled pod has an empty log", async () => {
-  respond = (response) => {
-    response.statusCode = 204;
-    response.end();
-  };
-  const lines: string[] = [];
-  await kube.streamPodLog(POD, {}, { onLine: (text) => void lines.push(text) });
+  respond = (response) => void response.writeHead(204).end();
+  await kube.streamPodLog(POD, {}, { onLine });
   expect(lines).toEqual([]);
 });
 

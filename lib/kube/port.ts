@@ -20,6 +20,12 @@ export interface KubeListQuery {
   readonly trim?: (object: KubeObject) => KubeObject;
 }
 
+/** Requests at most `limit` objects, starting at `continueToken`. */
+export interface KubePageRequest {
+  readonly limit: number;
+  readonly continueToken?: string;
+}
+
 /** `continueToken` continues the list, and `resourceVersion` starts a watch. */
 export interface KubeListPage {
   readonly items: readonly KubeObject[];
@@ -39,10 +45,7 @@ export interface KubeWatchEvent {
 
 /** The API server operations that an informer needs. */
 export interface KubeWatchSource {
-  page(
-    query: KubeListQuery,
-    options: { readonly limit: number; readonly continueToken?: string },
-  ): Promise<KubeListPage>;
+  page(query: KubeListQuery, request: KubePageRequest): Promise<KubeListPage>;
   /**
    * Delivers events from a resourceVersion onwards until the server closes the watch. @throws if the watch
    * breaks.

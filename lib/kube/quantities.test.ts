@@ -61,11 +61,8 @@ test("does not reapply objects whose quantities the API server has normalised", 
   const harness = new ClusterTestHarness();
   const kube = new NormalisingKube();
   Object.assign(harness, { kube });
-  harness.dependencies = {
-    ...harness.dependencies,
-    kube,
-    applier: new KubeObjectApplier(kube, () => harness.nowMs),
-  };
+  const applier = new KubeObjectApplier(kube, () => harness.nowMs);
+  harness.dependencies = { ...harness.dependencies, kube, applier };
   await harness.createReadyCluster(WRITTEN);
   for (let i = 0; i < 3; i++) {
     harness.nowMs += 30_000;

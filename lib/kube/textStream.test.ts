@@ -9,10 +9,7 @@ test("reading a log fails if the server stops sending", async () => {
   onTestFinished(() => server.close().closeAllConnections());
   await once(server, "listening");
   const url = new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}/log`);
-  const stream = {
-    listener: { onLine: () => undefined },
-    createError: () => new Error("rejected"),
-    idleLimitMs: 50,
-  };
+  const listener = { onLine: () => undefined };
+  const stream = { listener, createError: () => new Error("rejected"), idleLimitMs: 50 };
   await expect(streamTextLines(url, {}, stream)).rejects.toThrow("no data from /log");
 }, 10_000);

@@ -36,20 +36,14 @@ async function startWatching(namespaces: readonly string[], objects: readonly Ku
   await waitUntil("the watches", () => listeners.length + failures.length >= (namespaces.length || 1), 5_000);
   const names = (kind: string, namespace?: string) =>
     lists.list(kind, namespace)?.map(({ metadata }) => metadata.name);
-  return { names, heard: listeners, stop: () => lists.stop() };
+  return { names, listeners, stop: () => lists.stop() };
 }
 
 test("lists a watched kind by namespace or in full, and returns undefined for other kinds", async () => {
-  const {
-    names,
-    heard: listeners,
-    stop,
-  } = await startWatching([], [user("retail", "a"), user("sales", "b")]);
-  expect([names("MySQLUser", "retail"), names("MySQLUser"), names("MySQLDatabase")]).toEqual([
-    ["a"],
-    ["a", "b"],
-    undefined,
-  ]);
+  const { names, listeners, stop } = await startWatching([], [user("retail", "a"), user("sales", "b")]);
+  expect(names("MySQLUser", "retail")).toEqual(["a"]);
+  expect(names("MySQLUser")).toEqual(["a", "b"]);
+  expect(names("MySQLDatabase")).toBeUndefined();
   listeners[0]?.onEvent({ type: "ADDED", object: user("retail", "c") });
   expect(names("MySQLUser", "retail")).toEqual(["a", "c"]);
   stop();

@@ -39,20 +39,15 @@ export async function readTableDefinition(
   const [row] = await query(`SHOW CREATE TABLE ${table}`);
   let definition = String(row?.["Create Table"]);
   for (const column of columns.filter(mayHaveLostCharacters)) {
-    const before = `  ${quoteIdentifier(column.name)} ${column.fullType}`;
+    const quoted = quoteIdentifier(column.name);
+    const before = `  ${quoted} ${column.fullType}`;
     if (!definition.includes(before))
       throw new Error(
         `cannot dump table ${db}.${name}: SHOW CREATE TABLE and information_schema disagree on the ENUM or SET values of column ${column.name}`,
       );
-    const members = await readMembers(query, column, {
-      table,
-      temporaryTable: `${database}.porpoise_members`,
-    });
+    const members = await readMembers(query, column, table, `${database}.porpoise_members`);
     const list = members.map((member) => quoteDumpString(member)).join(",");
-    definition = definition.replace(
-      before,
-      () => `  ${quoteIdentifier(column.name)} ${column.type}(${list})`,
-    );
+    definition = definition.replace(before, () => `  ${quoted} ${column.type}(${list})`);
   }
   return { definition: stripServerSpecificClauses(definition), columns };
 }
@@ -67,10 +62,8 @@ export const ENUM_MEMBER_PATTERN = /'(?:[^'\\]|''|\\.)*'/gs;
 async function readMembers(
   query: QueryFunction,
   { name, type, fullType }: DumpedColumn,
-  {
-    table,
-    temporaryTable,
-  }: { readonly table: string; /** The name for a temporary table. */ readonly temporaryTable: string },
+  table: string,
+  temporaryTable: string,
 ): Promise<string[]> {
   const column = quoteIdentifier(name);
   const count = fullType.match(ENUM_MEMBER_PATTERN)?.length ?? 0;
@@ -78,9 +71,8 @@ async function readMembers(
   try {
     const members: string[] = [];
     for (let number = 1; number <= count; number += 1) {
-      await query(
-        `INSERT INTO ${temporaryTable} VALUES (${type === "enum" ? number : 2n ** BigInt(number - 1)})`,
-      );
+      const value = type === "enum" ? number : 2n ** BigInt(number - 1);
+      await query(`INSERT INTO ${temporaryTable} VALUES (${value})`);
       const [row] = await query(`SELECT HEX(CONVERT(${column} USING utf8mb4)) text FROM ${temporaryTable}`);
       members.push(Buffer.from(String(row?.["text"]), "hex").toString());
       await query(`DELETE FROM ${temporaryTable}`);

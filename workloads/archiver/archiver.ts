@@ -81,17 +81,12 @@ class Archiver {
         // now.
         poller?.close();
         poller = await CommittedGtidPoller.open(config);
-        startPoint = await this.continuityCheck.findStartPoint(
-          maintenance.progress.lastSegment,
-          maintenance.baseBackups,
-        );
+        const { progress, baseBackups } = maintenance;
+        startPoint = await this.continuityCheck.findStartPoint(progress.lastSegment, baseBackups);
       } while (await this.gapFiller.fill(common, maintenance.progress, startPoint));
       spool = await TransactionSpool.open(config.scratch);
-      session = await ArchiveSession.begin(
-        { ...common, endpoint: config, spool },
-        maintenance.progress,
-        startPoint,
-      );
+      const options = { ...common, endpoint: config, spool };
+      session = await ArchiveSession.begin(options, maintenance.progress, startPoint);
       // A connection that has lasted since the check proves that the session reads the server that was checked.
       poller.assertSameServer(session.serverUuid);
       await poller.refresh();
@@ -119,9 +114,7 @@ class Archiver {
 
   /** Never rejects: archiving continues even if its state cannot be reported. */
   private async reportState(problem?: string): Promise<ArchiveHolds | undefined> {
-    const holds = await this.dependencies
-      .reportState(this.maintenance.buildState(problem))
-      .catch(() => undefined);
-    return holds ?? undefined;
+    const state = this.maintenance.buildState(problem);
+    return (await this.dependencies.reportState(state).catch(() => undefined)) ?? undefined;
   }
 }

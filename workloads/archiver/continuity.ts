@@ -39,12 +39,8 @@ export type ArchiveContinuityDecision =
   | { readonly action: "wait"; readonly message: string }
   | { readonly action: "fork"; readonly cause: TimelineForkCause };
 
-export function decideArchiveContinuity({
-  missingTransactions,
-  hasGap,
-  searchResult,
-  waitedMs,
-}: ArchiveContinuityFacts): ArchiveContinuityDecision {
+export function decideArchiveContinuity(facts: ArchiveContinuityFacts): ArchiveContinuityDecision {
+  const { missingTransactions, hasGap, searchResult, waitedMs } = facts;
   if (searchResult === "different" || (missingTransactions > 0 && waitedMs > DEPOSED_WAIT_MS))
     return { action: "fork", cause: "diverged" };
   if (missingTransactions > 0)
@@ -92,12 +88,8 @@ export class ArchiveContinuityCheck {
     const now = performance.now();
     this.waitingSinceMs ??= now;
     const waitedMs = now - this.waitingSinceMs;
-    const decision = decideArchiveContinuity({
-      missingTransactions,
-      hasGap,
-      searchResult: search?.result,
-      waitedMs,
-    });
+    const searchResult = search?.result;
+    const decision = decideArchiveContinuity({ missingTransactions, hasGap, searchResult, waitedMs });
     if (decision.action === "wait") throw new Error(decision.message);
     this.waitingSinceMs = undefined;
     if (decision.action === "continue")

@@ -67,12 +67,10 @@ describe("archive start point", () => {
       bases.map(parseGtidSet),
       { gtids: parseGtidSet(executed), purged: parseGtidSet(purged) },
     );
-    const got = {
-      before: formatGtidSet(archivedGtids),
-      lost: formatGtidSet(lostGtids),
-      undone: formatGtidSet(rolledBackGtids),
-    };
-    expect(got).toEqual({ lost: "", undone: "", ...expected });
+    const [before, lost, undone] = [archivedGtids, lostGtids, rolledBackGtids].map((one) =>
+      formatGtidSet(one),
+    );
+    expect({ before, lost, undone }).toEqual({ lost: "", undone: "", ...expected });
   });
 });
 
@@ -90,13 +88,8 @@ describe("recovery window of a generated history", () => {
     };
     const since = new Date(Date.parse(getSampleCommitTime(Math.floor(next() * transactionCount))));
     const all = Array.from({ length: transactionCount }, (_, at) => at + 1);
-    return {
-      ...history,
-      progress,
-      since,
-      all,
-      window: computeRecoveryWindow(history.bases, buildArchiveOutline(progress), since),
-    };
+    const window = computeRecoveryWindow(history.bases, buildArchiveOutline(progress), since);
+    return { ...history, progress, since, all, window };
   };
 
   test("every point in the window is restorable, and no later point is", () => {
@@ -108,10 +101,8 @@ describe("recovery window of a generated history", () => {
       const { from = "", to = "" } = window;
       const named = all.map(getSampleCommitTime).filter((each) => each >= from && each <= to);
       expect(restorable, `seed ${seed}`).toEqual(expect.arrayContaining(named));
-      expect(
-        restorable.filter((each) => each > to),
-        `seed ${seed}`,
-      ).toEqual([]);
+      const later = restorable.filter((each) => each > to);
+      expect(later, `seed ${seed}`).toEqual([]);
     }
   });
 
@@ -134,19 +125,12 @@ describe("recovery window of a generated history", () => {
   });
 
   test("reports a gap until a backup contains the lost transactions", () => {
-    const { bases, window, progress } = generateCase(
-      seeds.find((seed) => generateCase(seed).window.gap !== undefined) ?? 0,
-    );
-    const { gap } = window;
-    const later = {
-      path: "later",
-      gtids: progress.lastCheckpoint?.gtids ?? "",
-      endedAt: progress.lastCheckpoint?.at ?? "",
-    };
-    expect(gap).toEqual(progress.lastSegment?.gaps?.at(-1));
-    expect(
-      computeRecoveryWindow([...bases, later], buildArchiveOutline(progress), new Date()).gap,
-    ).toBeUndefined();
+    const seedWithGap = seeds.find((seed) => generateCase(seed).window.gap !== undefined) ?? 0;
+    const { bases, window, progress } = generateCase(seedWithGap);
+    const { gtids = "", at: endedAt = "" } = progress.lastCheckpoint ?? {};
+    expect(window.gap).toEqual(progress.lastSegment?.gaps?.at(-1));
+    const withLater = [...bases, { path: "later", gtids, endedAt }];
+    expect(computeRecoveryWindow(withLater, buildArchiveOutline(progress), new Date()).gap).toBeUndefined();
   });
 });
 
@@ -158,10 +142,8 @@ describe("archive pruning", () => {
 
   test("selects only the objects of segments before the first needed one, including unlisted manifests", () => {
     const listed = objects(data(1), json(2), data(2), json(3), data(3), data(4), "reached.json", "mine.txt");
-    expect(selectObjectsToPrune(listed, 3)).toEqual({
-      manifests: [json(1), json(2)],
-      data: [data(1), data(2)],
-    });
+    const expected = { manifests: [json(1), json(2)], data: [data(1), data(2)] };
+    expect(selectObjectsToPrune(listed, 3)).toEqual(expected);
     expect(selectObjectsToPrune(listed, 0)).toEqual({ manifests: [], data: [] });
     expect(selectObjectsToPrune(listed, 1)).toEqual({ manifests: [], data: [] });
     expect(selectObjectsToPrune([], 3)).toEqual({ manifests: [], data: [] });

@@ -46,10 +46,8 @@ export class ArchiveHoleFinder {
     const data = groupSegmentData(listing.objects);
     const intact = listing.segmentNumbers.filter((number) => this.hasData(number, data.get(number) ?? []));
     const lastSegment = listing.segmentNumbers.at(-1) ?? 0;
-    this.lowestSegment = [...data.keys(), ...listing.segmentNumbers].reduce(
-      (a, b) => Math.min(a, b),
-      this.lowestSegment,
-    );
+    const numbers = [...data.keys(), ...listing.segmentNumbers];
+    this.lowestSegment = numbers.reduce((a, b) => Math.min(a, b), this.lowestSegment);
     const holes: ArchiveGap[] = [];
     let firstMissing = this.lowestSegment;
     for (const nextSegment of [...intact, lastSegment + 1]) {
@@ -86,12 +84,8 @@ export class ArchiveHoleFinder {
     while (batch.length > 0)
       await Promise.all(
         batch.splice(-MAX_CONCURRENT_READS).map(async (number) => {
-          const segment = await segments.read(number).catch(ignoreInvalidSegment);
-          this.expectedBySegment.set(number, {
-            manifestVersion: getVersion(number),
-            data: segment?.data,
-            bytes: segment?.bytes,
-          });
+          const { data, bytes } = (await segments.read(number).catch(ignoreInvalidSegment)) ?? {};
+          this.expectedBySegment.set(number, { manifestVersion: getVersion(number), data, bytes });
         }),
       );
     return unread.length <= this.maxReads;
@@ -117,11 +111,6 @@ async function describeHole(
     nextSegment > lastSegment
       ? [getGtidsAfterSegment(next), next.lastCommit]
       : [getGtidsBeforeSegment(next), next.firstCommit];
-  return {
-    gtids: formatGtidSet(gtids),
-    after: previous?.lastCommit,
-    until,
-    number: nextSegment,
-    firstMissing,
-  };
+  const after = previous?.lastCommit;
+  return { gtids: formatGtidSet(gtids), after, until, number: nextSegment, firstMissing };
 }

@@ -140,14 +140,9 @@ export class ArchiveMaintenance {
   private planPruning({ segments }: ArchiveStoreAccess, retentionStart: Date, heldPaths: readonly string[]) {
     const { progress, storedBackups = [] } = this;
     const usableBackups = this.foreignDetector.excludeForeign(this.baseBackups, progress);
-    return planPruning(segments, {
-      progress,
-      storedBackups,
-      usableBackups,
-      retentionStart,
-      keepMs: this.config.keepMs,
-      heldPaths,
-    });
+    const { keepMs } = this.config;
+    const facts = { progress, storedBackups, usableBackups, retentionStart, keepMs, heldPaths };
+    return planPruning(segments, facts);
   }
 
   private async checkSegments(access: ArchiveStoreAccess): Promise<SegmentCheck> {

@@ -55,11 +55,8 @@ export async function planPruning(segments: BinlogSegmentStore, facts: PruningFa
   const now = new Date(retentionStart.getTime() + keepMs);
   // A damaged backup is listed too, and prevents all pruning until a newer one replaces it.
   const durable = [usableBackups, storedBackups].flatMap((bases) => selectLastDurableBases(bases, now));
-  let firstKeptSegment = await findFirstKeptSegment(
-    segments,
-    progress,
-    selectBasesOfPeriod(usableBackups, progress, retentionStart),
-  );
+  const periodBases = selectBasesOfPeriod(usableBackups, progress, retentionStart);
+  let firstKeptSegment = await findFirstKeptSegment(segments, progress, periodBases);
   let limit: { readonly path: string; readonly endedAt?: string } | undefined;
   for (const path of new Set([...durable.map((base) => base.path), ...heldPaths])) {
     const kept = storedBackups.filter((base) => base.path === path && base.isIntact);

@@ -55,15 +55,10 @@ function describeMissingStart(
   { firstSegment }: ArchiveProgress,
   { gtidsBefore, holes = [] }: BinlogArchiveOutline,
 ): readonly ArchiveGap[] {
-  if (
-    firstSegment === undefined ||
-    firstSegment.number === 1 ||
-    (holes[0]?.firstMissing ?? Infinity) <= firstSegment.number
-  )
-    return [];
-  return [
-    { gtids: gtidsBefore, until: firstSegment.firstCommit, number: firstSegment.number, firstMissing: 1 },
-  ];
+  if (firstSegment === undefined) return [];
+  const { number, firstCommit } = firstSegment;
+  if (number === 1 || (holes[0]?.firstMissing ?? Infinity) <= number) return [];
+  return [{ gtids: gtidsBefore, until: firstCommit, number, firstMissing: 1 }];
 }
 
 /** Returns the backup that would cover `since`, even if the first segments after it are missing. */

@@ -32,7 +32,6 @@ import {
   selectSegmentTransactions,
   formatCommitTime,
   type TransactionSpool,
-  type SpooledTransaction,
 } from "../binlog/spool";
 import {
   getLastArchivedTime,
@@ -96,10 +95,8 @@ export class ArchiveSession {
     startPoint: SessionStart & { readonly excludedGtids?: GtidSet },
   ): Promise<ArchiveSession> {
     const { archivedGtids, lostGtids, excludedGtids = EMPTY_GTID_SET } = startPoint;
-    const dump = await BinlogStream.begin(
-      options.endpoint,
-      [archivedGtids, lostGtids, excludedGtids].reduce(unionGtidSets),
-    );
+    const knownGtids = [archivedGtids, lostGtids, excludedGtids].reduce(unionGtidSets);
+    const dump = await BinlogStream.begin(options.endpoint, knownGtids);
     return new ArchiveSession(options, dump, progress, startPoint);
   }
 
@@ -110,11 +107,7 @@ export class ArchiveSession {
   async archiveTransactions(committed: ServerGtidSnapshot): Promise<void> {
     while (!containsGtidSet(this.archivedGtids, committed.gtids)) {
       await this.catchUp(committed.gtids);
-      const segment = await this.storeSegment(
-        selectSegmentTransactions(this.options.spool.transactions, committed.gtids),
-        committed,
-      );
-      if (!segment)
+      if (!(await this.storeSegment(committed)))
         throw new Error(
           `the member at ${this.options.endpoint.source.host} did not send the requested transactions from its binary logs`,
         );
@@ -137,10 +130,7 @@ export class ArchiveSession {
     if (!containsGtidSet(committed.gtids, this.archivedGtids))
       throw new Error("the primary no longer has all archived transactions");
     await this.catchUp(committed.gtids);
-    const segment = await this.storeSegment(
-      selectSegmentTransactions(spool.transactions, committed.gtids),
-      committed,
-    );
+    const segment = await this.storeSegment(committed);
     if (this.lostGtids.size === 0 && containsGtidSet(this.archivedGtids, committed.gtids))
       await this.writeCheckpoint(committed.serverTime, committed.gtids);
     else if (segment) await this.writeCheckpoint(segment.lastCommit, this.archivedGtids);
@@ -180,11 +170,10 @@ export class ArchiveSession {
   }
 
   /** @returns undefined when there is nothing to store */
-  private async storeSegment(
-    transactions: readonly SpooledTransaction[],
-    { serverTime, uuid, version }: ServerGtidSnapshot,
-  ): Promise<ArchiveSegment | undefined> {
+  private async storeSegment(committed: ServerGtidSnapshot): Promise<ArchiveSegment | undefined> {
+    const { serverTime, uuid, version } = committed;
     const { segments, spool } = this.options;
+    const transactions = selectSegmentTransactions(spool.transactions, committed.gtids);
     const description = transactions[0]?.formatDescription ?? spool.formatDescription;
     if (description === undefined || (transactions.length === 0 && this.lostGtids.size === 0))
       return undefined;

@@ -136,12 +136,8 @@ export class TransactionSpool {
   }
 
   private beginTransaction(type: number, event: Buffer): void {
-    const { formatDescription } = this;
-    if (
-      type === BINLOG_EVENT.anonymous ||
-      formatDescription === undefined ||
-      this.partialTransaction !== undefined
-    )
+    const { formatDescription, partialTransaction } = this;
+    if (type === BINLOG_EVENT.anonymous || !formatDescription || partialTransaction)
       throw new Error("the primary sent a transaction that has no GTID or starts inside another transaction");
     const { gtid, bytes, committedMicros } = parseTransactionHeader(type, event.subarray(EVENT_HEADER_BYTES));
     this.partialTransaction = { gtid, committedMicros, formatDescription, endOffset: this.bytes + bytes };
@@ -162,10 +158,7 @@ export class TransactionSpool {
     const file = await this.copyTail(cut);
     await this.file.close();
     await rename(getTailPath(this.path), this.path);
-    const moved = (one: SpooledTransaction): SpooledTransaction => ({
-      ...one,
-      endOffset: one.endOffset - cut,
-    });
+    const moved = (one: SpooledTransaction) => ({ ...one, endOffset: one.endOffset - cut });
     this.file = file;
     this.bytes -= cut;
     this.droppedBytes += cut;

@@ -16,18 +16,13 @@ export interface RestoreDestination {
   readonly markerPath: string;
 }
 
-export function resolveRestoreDestination({
-  data,
-  beside,
-  joins,
-}: Pick<RestoreJobConfig, "data" | "beside" | "joins">): RestoreDestination {
+type DestinationConfig = Pick<RestoreJobConfig, "data" | "beside" | "joins">;
+
+export function resolveRestoreDestination({ data, beside, joins }: DestinationConfig): RestoreDestination {
   const on = (path: string): string => join(data, relative(POD_PATHS.data, path));
-  return beside === true
-    ? { datadir: on(POD_PATHS.prepared), markerPath: on(POD_PATHS.preparedNote) }
-    : {
-        datadir: on(POD_PATHS.datadir),
-        markerPath: on(joins === true ? POD_PATHS.refilled : POD_PATHS.restored),
-      };
+  if (beside === true) return { datadir: on(POD_PATHS.prepared), markerPath: on(POD_PATHS.preparedNote) };
+  const marker = joins === true ? POD_PATHS.refilled : POD_PATHS.restored;
+  return { datadir: on(POD_PATHS.datadir), markerPath: on(marker) };
 }
 
 /**

@@ -104,10 +104,8 @@ const SHUTDOWN_IDLE_MS = 300_000;
 const MAX_ERROR_LINES = 20;
 
 /** Returns the binary's version, such as "9.7.4". */
-export async function readMysqldBinaryVersion({
-  command: [file = "", ...leading],
-  signal,
-}: JobMysqldConfig): Promise<string> {
+export async function readMysqldBinaryVersion({ command, signal }: JobMysqldConfig): Promise<string> {
+  const [file = "", ...leading] = command;
   const { stdout } = await promisify(execFile)(file, [...leading, "--no-defaults", "--version"], { signal });
   const version = /Ver (\d+\.\d+\.\d+)/.exec(stdout)?.[1];
   if (version === undefined)
@@ -212,11 +210,8 @@ export class JobMysqld {
   ): Promise<JobMysqld> {
     const { signal } = config;
     signal.throwIfAborted();
-    const { command, options: keyringOptions } = await prepareKeyring(
-      config,
-      datadir,
-      "initialize_insecure" in options,
-    );
+    const isNew = "initialize_insecure" in options;
+    const { command, options: keyringOptions } = await prepareKeyring(config, datadir, isNew);
     const [file = "", ...leading] = command;
     // The name is short because a socket path is limited to 107 characters.
     const runDirectory = await mkdtemp(join(tmpdir(), "copy-"));
@@ -273,10 +268,8 @@ export class JobMysqld {
       this.signal.throwIfAborted();
       // Server errors have a number. Any other error means that mysqld has exited.
       if (error instanceof Error && "errno" in error && Number(error.errno) > 0) throw error;
-      throw this.buildError(
-        "mysqld exited unexpectedly",
-        await Promise.race([this.exitStatus, sleep(1_000, getErrorMessage(error))]),
-      );
+      const exitStatus = await Promise.race([this.exitStatus, sleep(1_000, getErrorMessage(error))]);
+      throw this.buildError("mysqld exited unexpectedly", exitStatus);
     }
   }
 

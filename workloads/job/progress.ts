@@ -14,9 +14,7 @@ type Phase = JobProgress["phase"];
 export interface JobProgressTracker {
   /** Starts a new phase at 0 bytes. */
   startPhase(phase: Phase, totalBytes?: number): void;
-  /** Adds to the bytes processed. */
   addBytes(bytes: number): void;
-  /** Sets the bytes processed. */
   setBytes(bytes: number, totalBytes?: number): void;
   /** Describes the current step of the phase for users. */
   describeStep?(part: string): void;
@@ -92,10 +90,8 @@ export class JobProgressReporter implements JobProgressTracker {
     const latest = { bytes: this.currentProgress.bytes, at: performance.now() };
     const [oldest = latest] = this.rateSamples;
     this.rateSamples = [...this.rateSamples, latest].slice(-RATE_SAMPLES);
-    return Math.max(
-      0,
-      Math.round((1_000 * (latest.bytes - oldest.bytes)) / Math.max(1, latest.at - oldest.at)),
-    );
+    const rate = (1_000 * (latest.bytes - oldest.bytes)) / Math.max(1, latest.at - oldest.at);
+    return Math.max(0, Math.round(rate));
   }
 
   private detectStall(): void {
@@ -138,10 +134,8 @@ export function createPodAnnotationWriter(
       authorization: `Bearer ${token?.trim()}`,
       "content-type": "application/merge-patch+json",
     };
-    const response = await patch(
-      { host, port, path, ca, headers },
-      JSON.stringify({ metadata: { annotations } }),
-    );
+    const body = JSON.stringify({ metadata: { annotations } });
+    const response = await patch({ host, port, path, ca, headers }, body);
     // A rejected request is answered with a Status, which has no annotations.
     const stored = tryParseJson(response) as
       | { metadata?: { annotations?: PodAnnotations } }

@@ -28,20 +28,13 @@ export class ClusterBinlogFeed {
     const replicaGtids = await this.catchUpFromArchive(receiver, sender);
     if (live === undefined) throw new Error("the replication link has no address for the source cluster");
     this.state = {};
-    return LiveBinlogFeed.run({
-      endpoint: live,
-      replicaGtids,
-      agentAccounts,
-      sender,
-      signal: receiver.signal,
-    });
+    const { signal } = receiver;
+    return LiveBinlogFeed.run({ endpoint: live, replicaGtids, agentAccounts, sender, signal });
   }
 
   /** @returns the transactions that the replica has afterwards */
-  private async catchUpFromArchive(
-    { replicaGtids, signal }: Receiver,
-    sender: BinlogSender,
-  ): Promise<GtidSet> {
+  private async catchUpFromArchive(receiver: Receiver, sender: BinlogSender): Promise<GtidSet> {
+    const { replicaGtids, signal } = receiver;
     const { live, archive, agents: agentAccounts } = this.config;
     if (archive === undefined) return replicaGtids;
     const primary = live && new PrimaryProbe(live);
@@ -61,12 +54,8 @@ export class ClusterBinlogFeed {
         reportProgress: (until) => (this.state = { archive: { until } }),
       });
     } catch (cause) {
-      throw new Error(
-        [getErrorMessage(cause), ...(primary ? [primary.unavailableReason] : [])].join(
-          "; the source primary cannot be used either: ",
-        ),
-        { cause },
-      );
+      const reasons = [getErrorMessage(cause), ...(primary ? [primary.unavailableReason] : [])];
+      throw new Error(reasons.join("; the source primary cannot be used either: "), { cause });
     } finally {
       ended.abort();
     }
@@ -87,9 +76,8 @@ class PrimaryProbe {
 
   async probe(): Promise<void> {
     try {
-      this.purgedGtids = (
-        await readPrimaryGtidSnapshot({ ...this.endpoint, connectTimeoutMs: CONNECT_TIMEOUT_MS })
-      ).purged;
+      const endpoint = { ...this.endpoint, connectTimeoutMs: CONNECT_TIMEOUT_MS };
+      this.purgedGtids = (await readPrimaryGtidSnapshot(endpoint)).purged;
       this.unavailableReason = "it has purged the required binary logs";
     } catch (error) {
       [this.purgedGtids, this.unavailableReason] = [undefined, getErrorMessage(error)];

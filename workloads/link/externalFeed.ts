@@ -100,20 +100,13 @@ export class ExternalBinlogFeed {
   }
 
   private async beginDump(): Promise<BinlogStream> {
-    const { options, sourceServer } = this;
+    const { endpoint, identitySql } = this.sourceServer;
     const { settings, command } = await this.buildDumpRequest();
-    const server = await ExternalServerSession.connect(
-      options.outside,
-      sourceServer.endpoint,
-      QUERY_TIMEOUT_MS,
-    );
+    const server = await ExternalServerSession.connect(this.options.outside, endpoint, QUERY_TIMEOUT_MS);
     const queryRow = (sql: string) => server.queryRow(settings).then(() => server.queryRow(sql));
-    const streamOptions = { identity: sourceServer.identitySql, includeControlEvents: true };
-    const dump = await BinlogStream.fromConnection(
-      { queryRow, socket: getConnectionSocket(server.connection) },
-      command,
-      streamOptions,
-    );
+    const connection = { queryRow, socket: getConnectionSocket(server.connection) };
+    const streamOptions = { identity: identitySql, includeControlEvents: true };
+    const dump = await BinlogStream.fromConnection(connection, command, streamOptions);
     if (dump.serverUuid === this.sourceIdentity) return dump;
     dump.close();
     throw new Error("the source address reaches more than one server: use the address of a single server");
@@ -135,10 +128,8 @@ export class ExternalBinlogFeed {
     const plain = new Map(
       [...replicaGtids].filter(([source]) => !source.includes(":") || this.committedGtids.has(source)),
     );
-    return {
-      settings: LEGACY_DUMP_SETTINGS,
-      command: encodeBinlogDumpGtidCommand(plain, pickReaderServerId()),
-    };
+    const command = encodeBinlogDumpGtidCommand(plain, pickReaderServerId());
+    return { settings: LEGACY_DUMP_SETTINGS, command };
   }
 
   /** @returns the command that requests the log from the anchor onwards */
@@ -148,15 +139,10 @@ export class ExternalBinlogFeed {
       throw new Error(
         "the source is not the server that was copied, and replication cannot switch servers without GTIDs",
       );
-    this.options.commitTracker.gtidAssigner = this.gtidAssigner = new SyntheticGtidAssigner(
-      anchor,
-      this.options.replicaGtids,
-    );
-    return encodeBinlogDumpCommand(
-      `${baseName}.${String(anchor.fileNumber).padStart(6, "0")}`,
-      anchor.position,
-      pickReaderServerId(),
-    );
+    const { commitTracker, replicaGtids } = this.options;
+    commitTracker.gtidAssigner = this.gtidAssigner = new SyntheticGtidAssigner(anchor, replicaGtids);
+    const file = `${baseName}.${String(anchor.fileNumber).padStart(6, "0")}`;
+    return encodeBinlogDumpCommand(file, anchor.position, pickReaderServerId());
   }
 
   private async forward(dump: BinlogStream): Promise<never> {
@@ -207,23 +193,18 @@ export class ExternalBinlogFeed {
     const { type, length } = parseBinlogEventHeader(header);
     this.eventServerId = header.readUInt32LE(5);
     this.gtidAssigner?.advancePosition(header);
-    if (this.gtidAssigner?.isOnReplica === true) return { remainingBytes: length, isDropped: true };
+    const dropped = { remainingBytes: length, isDropped: true };
+    if (this.gtidAssigner?.isOnReplica === true) return dropped;
     const isInspected =
       (this.filter.needsEvent(type) || this.mariadbTranslator !== undefined) &&
       length <= MAX_INSPECTED_EVENT_BYTES;
     if (isInspected) return { remainingBytes: length, chunks: [] };
     if (this.mariadbTranslator)
-      return {
-        remainingBytes: length,
-        isDropped: true,
-        substitute: this.mariadbTranslator.translateOversized(header),
-      };
-    if (this.filter.isHoldingEvents)
-      return {
-        remainingBytes: length,
-        isDropped: true,
-        substitute: [{ header, reason: "it is an XA transaction with a statement larger than 32 MiB" }],
-      };
+      return { ...dropped, substitute: this.mariadbTranslator.translateOversized(header) };
+    if (this.filter.isHoldingEvents) {
+      const reason = "it is an XA transaction with a statement larger than 32 MiB";
+      return { ...dropped, substitute: [{ header, reason }] };
+    }
     this.filter.noteUnreadEvent(type);
     this.advancePosition(header);
     return { remainingBytes: length };

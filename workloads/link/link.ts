@@ -90,12 +90,8 @@ async function serve(
   const disconnected = new AbortController();
   socket.on("close", () => disconnected.abort(new Error("the replica disconnected")));
   const queryHandler = new LinkQueryHandler(config, feed, commitTracker, observeLateWrites);
-  const server = {
-    uuid,
-    id: SERVER_ID,
-    nowSeconds: 0,
-    answerAgentQuery: (text: string) => queryHandler.answer(text),
-  };
+  const answerAgentQuery = (text: string) => queryHandler.answer(text);
+  const server = { uuid, id: SERVER_ID, nowSeconds: 0, answerAgentQuery };
   const request = await acceptReplicaConnection(socket, config.own, server, () =>
     pendingLogins.delete(socket),
   ).finally(() => queryHandler.close());

@@ -77,15 +77,14 @@ export class MariadbBinlogTranslator {
     if (DROPPED_EVENTS.has(type)) return [];
     if (type === MARIADB_GTID_EVENT) return this.onGtidEvent(original);
     if (type === BINLOG_EVENT.query) return this.onStatement(original);
-    if (type === XA_PREPARE_EVENT)
+    if (type === XA_PREPARE_EVENT) {
+      const reason = "it prepares an XA transaction, which cannot be replicated from MariaDB";
       return [
         ...this.openTransaction(original, { isStandalone: false }),
-        {
-          header: original,
-          reason: "it prepares an XA transaction, which cannot be replicated from MariaDB",
-        },
+        { header: original, reason },
         buildQueryEvent(readEventHeaderFields(original), "COMMIT"),
       ];
+    }
     const rows = ROW_EVENT_TYPES[type];
     if (rows === undefined && !COMPATIBLE_EVENTS.has(type))
       throw new Error(`MariaDB sent an unsupported event of type ${type}: log_bin_compress must stay OFF`);
@@ -121,38 +120,24 @@ export class MariadbBinlogTranslator {
         `transaction ${formatMariadbGtid(gtid)} is out of order: enable gtid_strict_mode on the source to prevent this`,
       );
     this.lastSequenceByDomain.set(gtid.domain, gtid.sequence);
-    this.pendingTransaction = {
-      gtid,
-      flags,
-      commitGroup: (flags & FLAG.inGroup) === 0 ? "" : body.toString("hex", 13, 21),
-    };
+    const commitGroup = (flags & FLAG.inGroup) === 0 ? "" : body.toString("hex", 13, 21);
+    this.pendingTransaction = { gtid, flags, commitGroup };
     return [];
   }
 
   private onStatement(original: Buffer): readonly TranslatedEvent[] {
-    const { pendingTransaction, isStandalone } = this;
+    const { pendingTransaction: pending, isStandalone } = this;
     const text = readQueryText(original);
     const [, xaVerb, xid = ""] = /^XA (END|COMMIT|ROLLBACK) (\S+)/.exec(text) ?? [];
     if (xaVerb !== undefined) return this.onXaStatement(original, xaVerb, xid);
-    const isCreation =
-      pendingTransaction &&
-      !isStandalone &&
-      (pendingTransaction.flags & FLAG.ddl) !== 0 &&
-      /^CREATE\b/.test(text);
+    const isCreation = pending && !isStandalone && (pending.flags & FLAG.ddl) !== 0 && /^CREATE\b/.test(text);
     if (!isCreation)
       return [...this.openTransaction(original, { isStandalone }), translateQueryEvent(original)];
     // The applier parses even a statement that it skips, so one that was replaced must not be sent again.
-    if (
-      hasGtid(
-        this.replicaGtids,
-        `${formatUuid(encodeMariadbSourceUuid(pendingTransaction.gtid, 1))}:${pendingTransaction.gtid.sequence}`,
-      )
-    )
-      return [];
-    return [
-      this.buildGtidEvent(original, pendingTransaction.gtid, { uuidPart: 1, commitGroup: "" }),
-      translateQueryEvent(original),
-    ];
+    const gtid = `${formatUuid(encodeMariadbSourceUuid(pending.gtid, 1))}:${pending.gtid.sequence}`;
+    if (hasGtid(this.replicaGtids, gtid)) return [];
+    const gtidEvent = this.buildGtidEvent(original, pending.gtid, { uuidPart: 1, commitGroup: "" });
+    return [gtidEvent, translateQueryEvent(original)];
   }
 
   /**
@@ -174,10 +159,7 @@ export class MariadbBinlogTranslator {
   }
 
   /** Returns the events that start a MySQL transaction, unless they were already sent. */
-  private openTransaction(
-    first: Buffer,
-    { isStandalone }: { readonly isStandalone: boolean },
-  ): readonly Buffer[] {
+  private openTransaction(first: Buffer, { isStandalone }: { isStandalone: boolean }): readonly Buffer[] {
     const { pendingTransaction } = this;
     if (pendingTransaction === undefined) return [];
     this.pendingTransaction = undefined;
@@ -203,10 +185,8 @@ export class MariadbBinlogTranslator {
     numbers.writeBigUInt64LE(BigInt(this.logicalClock.parent), 9);
     numbers.writeBigUInt64LE(BigInt(this.logicalClock.sequence), 17);
     const head = { ...readEventHeaderFields(first), type: BINLOG_EVENT.gtid, flags: 0 };
-    return buildBinlogEvent(
-      head,
-      Buffer.concat([Buffer.of(1), encodeMariadbSourceUuid(gtid, uuidPart), numbers]),
-    );
+    const body = Buffer.concat([Buffer.of(1), encodeMariadbSourceUuid(gtid, uuidPart), numbers]);
+    return buildBinlogEvent(head, body);
   }
 }
 
@@ -289,13 +269,9 @@ function translateQueryEvent(original: Buffer): Buffer {
   const text = translateMariadbStatement(
     original.subarray(textOffset, -EVENT_CHECKSUM_BYTES).toString("latin1"),
   );
-  const [fixed, settings] = [
-    Buffer.from(original.subarray(EVENT_HEADER_BYTES, STATUS_VARIABLES_OFFSET)),
-    Buffer.concat(kept),
-  ];
+  const fixed = Buffer.from(original.subarray(EVENT_HEADER_BYTES, STATUS_VARIABLES_OFFSET));
+  const settings = Buffer.concat(kept);
   fixed.writeUInt16LE(settings.length, fixed.length - 2);
-  return buildBinlogEvent(
-    readEventHeaderFields(original),
-    Buffer.concat([fixed, settings, original.subarray(end, textOffset), Buffer.from(text, "latin1")]),
-  );
+  const parts = [fixed, settings, original.subarray(end, textOffset), Buffer.from(text, "latin1")];
+  return buildBinlogEvent(readEventHeaderFields(original), Buffer.concat(parts));
 }

@@ -122,9 +122,8 @@ describe("migration cutover readiness", () => {
   });
 
   test("consent does not replace read_only", () => {
-    const { open } = summariseExternalEndpoints([{ ...closed, readOnlyFor: "nobody" }], {
-      acceptSourceWrites: true,
-    });
+    const writable = { ...closed, readOnlyFor: "nobody" } as const;
+    const { open } = summariseExternalEndpoints([writable], { acceptSourceWrites: true });
     expect(open).toContain("to become read-only");
   });
 
@@ -172,13 +171,10 @@ test("detects a definition change during the copy but ignores AUTO_INCREMENT", (
     programs,
     tables: [{ db: "d", name: "t", columns: [], definition: Buffer.from(text) }],
   });
-  expect(
-    findFirstSchemaChange(buildSchema("(a INT)"), buildSchema("(a INT) AUTO_INCREMENT=7")),
-  ).toBeUndefined();
-  expect(findFirstSchemaChange(buildSchema("(a INT)"), buildSchema("(a BIGINT)"))).toBe("`d`.`t`");
-  expect(findFirstSchemaChange(buildSchema("(a INT)"), buildSchema("(a INT)", [view("v", "")]))).toBe(
-    "`d`.`v`",
-  );
+  const findChange = (after: ExternalServerSchema) => findFirstSchemaChange(buildSchema("(a INT)"), after);
+  expect(findChange(buildSchema("(a INT) AUTO_INCREMENT=7"))).toBeUndefined();
+  expect(findChange(buildSchema("(a BIGINT)"))).toBe("`d`.`t`");
+  expect(findChange(buildSchema("(a INT)", [view("v", "")]))).toBe("`d`.`v`");
 });
 
 test("recovers the last MariaDB GTID of each domain, whichever server wrote it", () => {

@@ -11,6 +11,8 @@ const API: ExternalAccount = {
   privilegeRows: [],
   roles: [],
 };
+const plan = (account: Partial<ExternalAccount>, destination = {}) =>
+  planAccountMigration([{ ...API, ...account }], { ...DESTINATION, ...destination });
 
 test.each<[Partial<ExternalAccount>, string]>([
   [{ name: "root@%" }, "The account name root@% is reserved"],
@@ -25,7 +27,7 @@ test.each<[Partial<ExternalAccount>, string]>([
     "List cloudsqlsuperuser@% in users",
   ],
 ])("blocks the migration of an account with %j", (more, expected) => {
-  expect(planAccountMigration([{ ...API, ...more }], DESTINATION).blockers.join()).toContain(expected);
+  expect(plan(more).blockers.join()).toContain(expected);
 });
 
 test("does not migrate privileges that bypass fencing or write to system databases", () => {
@@ -33,10 +35,8 @@ test("does not migrate privileges that bypass fencing or write to system databas
     ...["SUPER", "CONNECTION_ADMIN", "PROCESS"].map((what) => ({ what })),
     ...["mysql", "my%", "porpoise", "sh`op"].map((db) => ({ what: "UPDATE", db })),
   ];
-  const { grantStatements, notes } = planAccountMigration(
-    [{ ...API, privilegeRows, roles: ["reader@%", "dba@%"], defaultRoles: ["reader@%", "dba@%"] }],
-    DESTINATION,
-  );
+  const roles = ["reader@%", "dba@%"];
+  const { grantStatements, notes } = plan({ privilegeRows, roles, defaultRoles: roles });
   expect(grantStatements).toEqual([
     "GRANT PROCESS ON *.* TO 'api'@'%'",
     "GRANT UPDATE ON `sh``op`.* TO 'api'@'%'",
@@ -50,27 +50,21 @@ test("does not migrate privileges that bypass fencing or write to system databas
 
 test("names only the privilege that is dropped from MariaDB's ALL PRIVILEGES on a database", () => {
   const privilegeRows = ["SELECT", "DELETE HISTORY"].map((what) => ({ what, db: "web" }));
-  expect(planAccountMigration([{ ...API, privilegeRows }], DESTINATION).notes).toEqual([
+  expect(plan({ privilegeRows }).notes).toEqual([
     "Account api@% is migrated without DELETE HISTORY on web. Change any client that depends on this before the cutover.",
   ]);
 });
 
 test("does not migrate privileges on excluded objects", () => {
   const privilegeRows = ["kept", "old"].map((name) => ({ what: "SELECT", db: "web", name }));
-  const { grantStatements } = planAccountMigration([{ ...API, privilegeRows }], {
-    ...DESTINATION,
-    exclude: { views: ["web.old"] },
-  });
+  const { grantStatements } = plan({ privilegeRows }, { exclude: { views: ["web.old"] } });
   expect(grantStatements).toEqual(["GRANT SELECT ON `web`.`kept` TO 'api'@'%'"]);
 });
 
 test("warns if the password in the Secret does not match the source's hash", () => {
   const hash = Buffer.from("*2470C0C06DEE42FD1618BB99005ADCA2EC9D1E19").toString("hex");
   const notesFor = (password: string) =>
-    planAccountMigration(
-      [{ ...API, userRow: { plugin: "mysql_native_password", hash }, password }],
-      DESTINATION,
-    ).notes;
+    plan({ userRow: { plugin: "mysql_native_password", hash }, password }).notes;
   expect(notesFor("password").join()).not.toContain("is not the password");
   expect(notesFor("Password").join()).toContain("password-api in the Secret is not the password");
 });
@@ -78,10 +72,7 @@ test("warns if the password in the Secret does not match the source's hash", () 
 test.each<Record<string, string>>([{ plugin: "mysql_no_login" }, { max_user_connections: "-1" }])(
   "locks an account that cannot log in because of %j",
   (columns) => {
-    const { blockers, createStatements } = planAccountMigration(
-      [{ ...API, userRow: { ...API.userRow, ...columns } }],
-      DESTINATION,
-    );
+    const { blockers, createStatements } = plan({ userRow: { ...API.userRow, ...columns } });
     expect([blockers, createStatements]).toEqual([[], [expect.stringContaining(" ACCOUNT LOCK ")]]);
   },
 );

@@ -65,14 +65,8 @@ describe("variables", () => {
 
   test("every variable that differs is reported", () => {
     const names = Object.keys(BEHAVIOUR_VARIABLE_DEFAULTS);
-    expect(
-      names.filter(
-        (name) =>
-          !compare({ [name]: "7777777777" })
-            .notes.join()
-            .includes(name),
-      ),
-    ).toEqual([]);
+    const getNotes = (name: string) => compare({ [name]: "7777777777" }).notes;
+    expect(names.filter((name) => !getNotes(name).join().includes(name))).toEqual([]);
     expect(compare(BEHAVIOUR_VARIABLE_DEFAULTS)).toEqual({ notes: [], config: {} });
   });
 
@@ -156,13 +150,8 @@ describe("automatic fixes", () => {
   });
 
   test("removes storage options, but not the same text in a comment", () => {
-    expect(
-      fix([
-        "a",
-        "t",
-        ") ENGINE=InnoDB PAGE_CHECKSUM=1 COMMENT='it''s PAGE_CHECKSUM=1' `PAGE_COMPRESSED`='ON'",
-      ]),
-    ).toEqual([") ENGINE=InnoDB COMMENT='it''s PAGE_CHECKSUM=1'"]);
+    const text = ") ENGINE=InnoDB PAGE_CHECKSUM=1 COMMENT='it''s PAGE_CHECKSUM=1' `PAGE_COMPRESSED`='ON'";
+    expect(fix(["a", "t", text])).toEqual([") ENGINE=InnoDB COMMENT='it''s PAGE_CHECKSUM=1'"]);
   });
 });
 

@@ -92,12 +92,8 @@ export function describeSchemaScope(
   const mentions = programs
     .filter(({ kind }) => kind !== "VIEW")
     .flatMap((program) => {
-      const words = new Set(
-        program.definition
-          .toString()
-          .toLowerCase()
-          .match(/[\p{L}\w$]+/gu),
-      );
+      const text = program.definition.toString().toLowerCase();
+      const words = new Set(text.match(/[\p{L}\w$]+/gu));
       return usable
         .filter(
           ({ db, name }) =>

@@ -49,7 +49,7 @@ export async function readAccount(server: ExternalServerSession, name: string): 
   const account = {
     name,
     userRow,
-    privilegeRows: await readPrivileges(server, { user, host, is: accountFilter }),
+    privilegeRows: await readPrivileges(server, { user, host, accountFilter }),
     roles: grants.map(({ role }) => role),
     adminRoles: grants.filter(({ isAdmin }) => isAdmin).map(({ role }) => role),
     unsupportedSettings: proxied.map((other) => `PROXY on ${formatAccountName(other)}`),
@@ -72,7 +72,7 @@ export async function readAccount(server: ExternalServerSession, name: string): 
 
 async function readPrivileges(
   server: ExternalServerSession,
-  { user, host, is: accountFilter }: Readonly<Record<"user" | "host" | "is", string>>,
+  { user, host, accountFilter }: Readonly<Record<"user" | "host" | "accountFilter", string>>,
 ): Promise<TextRow[]> {
   const privilegeRows: TextRow[] = [];
   for (const [level, columns] of Object.entries({
@@ -106,18 +106,14 @@ async function addMariadbDetails(
     `SELECT priv priv FROM mysql.global_priv WHERE ${accountFilter}`,
   );
   const details = parseJsonObject(stored?.["priv"]);
-  const {
-    User: user = "",
-    is_role: isRole,
-    default_role: role,
-    max_statement_time: seconds,
-  } = account.userRow;
+  const { userRow } = account;
+  const { User: user = "", is_role: isRole, default_role: role, max_statement_time: seconds } = userRow;
   const lifetime = Number(details["password_lifetime"] ?? -1);
   const isLocked = details["account_locked"] === true || isRole === "Y";
   return {
     ...account,
     userRow: {
-      ...account.userRow,
+      ...userRow,
       account_locked: isLocked ? "Y" : "N",
       changedAt: String(Number(details["password_last_changed"])),
       ...(lifetime >= 0 && { password_lifetime: String(lifetime) }),

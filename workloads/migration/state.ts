@@ -64,17 +64,13 @@ export async function readExternalSourceState(
 ): Promise<ExternalServerState> {
   const { runsChecks, acceptSourceWrites } = options;
   const probes = outside.endpoints.map((endpoint) => probeEndpoint(outside, endpoint, options));
-  const state = summariseExternalEndpoints(await Promise.all(probes), {
-    users: destination.users,
-    acceptSourceWrites,
-  });
+  const { users } = destination;
+  const state = summariseExternalEndpoints(await Promise.all(probes), { users, acceptSourceWrites });
   if (!runsChecks) return state;
   try {
     const server = await ExternalServerSession.connectToAny(outside);
-    return {
-      ...state,
-      ...(await runCutoverChecks(server, { outside, destination }).finally(() => server.close())),
-    };
+    const checks = await runCutoverChecks(server, { outside, destination }).finally(() => server.close());
+    return { ...state, ...checks };
   } catch (error) {
     return { ...state, obstacles: [`${getErrorMessage(error)}.`] };
   }
@@ -106,13 +102,8 @@ async function probeEndpoint(
     const lateWrites = await observeLateWrites?.(server, role);
     const readOnlyBypassers = await listReadOnlyBypassers(server);
     // The GTIDs are read last, so that the set is final if the server is read-only.
-    return {
-      name,
-      ...role,
-      ...lateWrites,
-      readOnlyBypassers,
-      gtids: formatGtidSet(await readCommittedGtids(server)),
-    };
+    const gtids = formatGtidSet(await readCommittedGtids(server));
+    return { name, ...role, ...lateWrites, readOnlyBypassers, gtids };
   } catch (error) {
     return { name, probeError: getErrorMessage(error) };
   } finally {
@@ -131,17 +122,13 @@ async function readMysqlRole(server: ExternalServerSession): Promise<SourceServe
   const isOwn = ({ name }: Readonly<Record<string, unknown>>): boolean =>
     name === "group_replication_applier" && member["MEMBER_ROLE"] === "PRIMARY";
   const readOnlyFor = Number(everybody) === 1 ? "all" : Number(clients) === 1 ? "clients" : "nobody";
-  return {
-    readOnlyFor,
-    isReplica: !channels.every(isOwn),
-    readOnlyHint: await describeReadOnlyHint(server, "super_read_only"),
-  };
+  const readOnlyHint = await describeReadOnlyHint(server, "super_read_only");
+  return { readOnlyFor, isReplica: !channels.every(isOwn), readOnlyHint };
 }
 
 async function describeReadOnlyHint(server: ExternalServerSession, variable: string): Promise<string> {
-  const provider = detectManagedProvider(
-    await server.readVariables(["version", ...PROVIDER_DETECTION_VARIABLES]),
-  );
+  const variables = await server.readVariables(["version", ...PROVIDER_DETECTION_VARIABLES]);
+  const provider = detectManagedProvider(variables);
   return provider?.describeHowToSet("read_only=1") ?? `Run on the source: SET GLOBAL ${variable}=ON`;
 }
 
@@ -175,11 +162,9 @@ function describeMissingConsent(endpoint: ResponsiveEndpoint, users: readonly st
 /** `open` is what the cutover is still waiting for, as a phrase that follows "Waiting for". */
 export function summariseExternalEndpoints(
   all: readonly ExternalEndpointStatus[],
-  {
-    users = [],
-    acceptSourceWrites = false,
-  }: { readonly users?: readonly string[]; readonly acceptSourceWrites?: boolean } = {},
+  options: { readonly users?: readonly string[]; readonly acceptSourceWrites?: boolean } = {},
 ): ExternalServerState {
+  const { users = [], acceptSourceWrites = false } = options;
   const responsive = all.flatMap((one) => ("probeError" in one ? [] : [one]));
   const silent = all.flatMap((one) => ("probeError" in one ? [one] : []))[0];
   const writable = responsive.find(({ readOnlyFor }) => readOnlyFor === "nobody");

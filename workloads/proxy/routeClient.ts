@@ -71,20 +71,13 @@ function hasValidMembers({ instance, ip, leads, readers = [], draining = [], oth
     INSTANCE_NAME.test(instance) &&
     // A fenced member reports no address.
     (isAddress(ip) || (ip === "" && !leads)) &&
-    [...readers, ...draining].every(
-      (reader) => INSTANCE_NAME.test(reader.instance) && isAddress(reader.ip),
-    ) &&
+    [...readers, ...draining].every((one) => INSTANCE_NAME.test(one.instance) && isAddress(one.ip)) &&
     others.every(isAddress)
   );
 }
 
-async function fetchRoute({
-  address,
-  port,
-  lastRoutes,
-  proxyId,
-  isPreparingSwitchover,
-}: RouteRequest): Promise<AgentRoute> {
+async function fetchRoute(request: RouteRequest): Promise<AgentRoute> {
+  const { address, port, lastRoutes, proxyId, isPreparingSwitchover } = request;
   const { tag = "" } = lastRoutes.get(address) ?? {};
   if (tag !== LEGACY_TAG) {
     const holds =
@@ -103,12 +96,8 @@ async function fetchRoute({
   if (status?.status !== 200) throw new Error("the agent did not return its status");
   const memberStatus = JSON.parse(status.text) as MemberStatus;
   const [isPrimary, servesReads] = [primary?.status === 200, replica?.status === 200];
-  return deriveLegacyRoute(memberStatus, {
-    address,
-    isPrimary,
-    servesReads,
-    lastRoutes: [...lastRoutes.values()],
-  });
+  const probes = { address, isPrimary, servesReads, lastRoutes: [...lastRoutes.values()] };
+  return deriveLegacyRoute(memberStatus, probes);
 }
 
 const LEGACY_TAG = "older";

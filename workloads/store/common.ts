@@ -156,10 +156,8 @@ export class RetryingObjectStore implements BackupObjectStore {
     let offset = start;
     for (let stalled = 0; offset < end;) {
       try {
-        for await (const chunk of takeBytes(
-          withIdleTimeout(body, this.limits.requestTimeoutMs),
-          end - offset,
-        )) {
+        const chunks = withIdleTimeout(body, this.limits.requestTimeoutMs);
+        for await (const chunk of takeBytes(chunks, end - offset)) {
           offset += chunk.length;
           stalled = 0;
           yield chunk;

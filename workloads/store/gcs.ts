@@ -33,7 +33,7 @@ const PROBLEMS: Readonly<Record<string, StoreErrorCategory>> = {
   objectUnderActiveHold: "retention",
 };
 
-interface ApiRequest extends SdkAbortOptions {
+interface ApiRequest extends Partial<SdkAbortOptions> {
   readonly method?: "POST" | "PUT" | "DELETE";
   readonly url: string;
   readonly params?: Readonly<Record<string, string | undefined>>;
@@ -104,9 +104,7 @@ export class GcsBackend implements ObjectStoreBackend {
   async put(name: string, body: Readable): Promise<void> {
     const begin = { method: "POST", url: `/upload${this.objectsPath}` } as const;
     const params = { uploadType: "resumable", name, ...this.encryption };
-    const { headers } = await this.requests.send((abortOptions) =>
-      this.sendRequest({ ...abortOptions, ...begin, params }),
-    );
+    const { headers } = await this.requests.send(this.toAttempt({ ...begin, params }));
     const { pathname, search } = new URL(headers.get("location") ?? "", this.endpoint);
     const session = { method: "PUT", url: pathname + search } as const;
     let acceptedBytes = 0;
@@ -129,10 +127,7 @@ export class GcsBackend implements ObjectStoreBackend {
         }, bytes.length);
       });
     } catch (error) {
-      const abort = { ...session, method: "DELETE" } as const;
-      await this.requests
-        .sendOnce((abortOptions) => this.sendRequest({ ...abortOptions, ...abort }))
-        .catch(() => undefined);
+      await this.requests.sendOnce(this.toAttempt({ ...session, method: "DELETE" })).catch(() => undefined);
       throw error;
     }
   }
@@ -143,10 +138,7 @@ export class GcsBackend implements ObjectStoreBackend {
     const call = { method: "POST", url: `/upload${this.objectsPath}`, params, data } as const;
     try {
       const headers = { "content-type": contentType };
-      await this.requests.sendOnce(
-        (abortOptions) => this.sendRequest({ ...abortOptions, ...call, headers }),
-        data.length,
-      );
+      await this.requests.sendOnce(this.toAttempt({ ...call, headers }), data.length);
       return true;
     } catch (error) {
       // A bucket with a retention policy may report that policy instead of the conflict.
@@ -158,15 +150,12 @@ export class GcsBackend implements ObjectStoreBackend {
   async read(key: string, from: number, version?: string, end?: number): Promise<ObjectDownload> {
     const range = formatByteRange(from, end);
     const url = `${this.objectsPath}/${encodeURIComponent(key)}`;
-    const { data, headers } = await this.requestObject(key, (abortOptions) =>
-      this.sendRequest<Readable>({
-        ...abortOptions,
-        url,
-        params: { alt: "media", generation: version },
-        headers: range === undefined ? {} : { range },
-        responseType: "stream",
-      }),
-    );
+    const { data, headers } = await this.requestObject<Readable>(key, {
+      url,
+      params: { alt: "media", generation: version },
+      headers: range === undefined ? {} : { range },
+      responseType: "stream",
+    });
     const bytes = from + Number(headers.get("content-length") ?? 0);
     return { body: data, bytes, version: headers.get("x-goog-generation") ?? undefined };
   }
@@ -180,9 +169,7 @@ export class GcsBackend implements ObjectStoreBackend {
         fields: "nextPageToken,prefixes,items(name,size,updated)",
         ...(shallow && { delimiter: "/" }),
       };
-      const { data } = await this.requests.send((abortOptions) =>
-        this.sendRequest<Listing>({ ...abortOptions, url: this.objectsPath, params }),
-      );
+      const { data } = await this.requests.send(this.toAttempt<Listing>({ url: this.objectsPath, params }));
       // The library returns a body that is not JSON as a string or a Blob.
       if (Object.getPrototypeOf(data ?? "") !== Object.prototype)
         throw createIncompleteListingError(this.location);
@@ -195,24 +182,17 @@ export class GcsBackend implements ObjectStoreBackend {
 
   async remove(key: string): Promise<void> {
     const url = `${this.objectsPath}/${encodeURIComponent(key)}`;
-    await this.requestObject(key, (abortOptions) =>
-      this.sendRequest({ ...abortOptions, method: "DELETE", url }),
-    );
+    await this.requestObject(key, { method: "DELETE", url });
   }
 
   /** A 404 can refer to the object or the bucket, so a listing is used to tell them apart. */
-  private async requestObject<T>(
-    key: string,
-    request: (abortOptions: SdkAbortOptions) => Promise<T>,
-  ): Promise<T> {
+  private async requestObject<T>(key: string, request: ApiRequest): Promise<ApiResponse<T>> {
     try {
-      return await this.requests.send(request);
+      return await this.requests.send(this.toAttempt<T>(request));
     } catch (error) {
       if (getErrorHttpStatus(error) !== 404) throw error;
       const params = { prefix: key, fields: "nextPageToken" };
-      await this.requests.send((abortOptions) =>
-        this.sendRequest({ ...abortOptions, url: this.objectsPath, params }),
-      );
+      await this.requests.send(this.toAttempt({ url: this.objectsPath, params }));
       throw Object.assign(new Error("no such object"), { code: "NoObject" });
     }
   }
@@ -238,6 +218,10 @@ export class GcsBackend implements ObjectStoreBackend {
     const { stsCredential } = client as unknown as { stsCredential?: Pick<AuthClient, "transporter"> };
     if (stsCredential) stsCredential.transporter.defaults.agent ??= client.transporter.defaults.agent;
     return client;
+  }
+
+  private toAttempt<T>(request: ApiRequest): (abortOptions: SdkAbortOptions) => Promise<ApiResponse<T>> {
+    return (abortOptions) => this.sendRequest({ ...abortOptions, ...request });
   }
 
   private async sendRequest<T>({ url, abortSignal, ...call }: ApiRequest): Promise<ApiResponse<T>> {

@@ -31,10 +31,8 @@ test("selects every segment with a wanted transaction, across gaps and missing s
       () => 1 + Math.floor(random() * transactionCount),
     );
     const filter = { ...EVERYTHING, sinceMicros: since * 1e6, untilMicros: until * 1e6 };
-    const { gtids, segments } = await selectArchiveSegments(toHistory(stored), {
-      filter,
-      skip: `${UUID}:${skipped}-${transactionCount}`,
-    });
+    const skip = `${UUID}:${skipped}-${transactionCount}`;
+    const { gtids, segments } = await selectArchiveSegments(toHistory(stored), { filter, skip });
     expect(gtids).toEqual(parseGtidSet(stored.map((segment) => segment.gtids).join()));
     for (let number = since; number <= until; number += 1) {
       const gtid = `${UUID}:${number}`;
@@ -49,10 +47,8 @@ test("selects every segment with a wanted transaction, across gaps and missing s
 
 test("finds a period in a week of segments without reading most manifests", async () => {
   const reads = new Set<number>();
-  const history = toHistory(
-    Array.from({ length: 20_000 }, (_, at) => buildSegment(at + 1)),
-    reads,
-  );
+  const week = Array.from({ length: 20_000 }, (_, at) => buildSegment(at + 1));
+  const history = toHistory(week, reads);
   const filter = { ...EVERYTHING, sinceMicros: 5_000e6, untilMicros: 9_000e6 };
   const { segments } = await selectArchiveSegments(history, { filter, skip: `${UUID}:5003-20000` });
   expect(segments.map(({ index }) => index + 1)).toEqual([5_000, 5_001, 5_002]);
@@ -77,8 +73,6 @@ test("searches a former timeline even if the members have the same GTIDs", async
 });
 
 test("an empty archive has nothing to search", async () => {
-  expect(await selectArchiveSegments(toHistory([]), { filter: EVERYTHING, skip: "" })).toEqual({
-    gtids: new Map(),
-    segments: [],
-  });
+  const selection = await selectArchiveSegments(toHistory([]), { filter: EVERYTHING, skip: "" });
+  expect(selection).toEqual({ gtids: new Map(), segments: [] });
 });

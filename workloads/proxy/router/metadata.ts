@@ -21,14 +21,10 @@ interface RouterMember {
  * Router polls the first member, which must be this metadata server. It is listed as a primary, because those
  * come first, and is hidden from clients.
  */
-const listMembers = ({
-  metadataAddress,
-  primaryAddress,
-  replicaAddress,
-}: RouterMetadataConfig): readonly RouterMember[] => [
-  { id: "asked", address: metadataAddress, role: "PRIMARY", attributes: '{"tags":{"_hidden":true}}' },
-  { id: "write", address: primaryAddress, role: "PRIMARY", attributes: "{}" },
-  { id: "read", address: replicaAddress, role: "SECONDARY", attributes: "{}" },
+const listMembers = (config: RouterMetadataConfig): readonly RouterMember[] => [
+  { id: "asked", address: config.metadataAddress, role: "PRIMARY", attributes: '{"tags":{"_hidden":true}}' },
+  { id: "write", address: config.primaryAddress, role: "PRIMARY", attributes: "{}" },
+  { id: "read", address: config.replicaAddress, role: "SECONDARY", attributes: "{}" },
 ];
 
 type Answer = (members: readonly RouterMember[]) => RouterMetadataRows;

@@ -60,12 +60,8 @@ export async function readArchiveProgress(
   for (const number of segmentNumbers)
     firstSegment ??= await segments.readVerified(number).catch(ignoreInvalidSegment);
   const lastCheckpoint = await segments.readCheckpoint(lastSegment);
-  return {
-    firstSegment,
-    lastSegment,
-    lastCheckpoint,
-    bytes: objects.reduce((sum, { bytes }) => sum + bytes, 0),
-  };
+  const bytes = objects.reduce((sum, object) => sum + object.bytes, 0);
+  return { firstSegment, lastSegment, lastCheckpoint, bytes };
 }
 
 async function readLastSegment(

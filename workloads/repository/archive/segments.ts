@@ -137,9 +137,8 @@ export class BinlogSegmentStore {
 
   /** Objects under a retention policy stay until a later call. */
   async remove(names: readonly string[]): Promise<void> {
-    await this.store
-      .delete(names.map((name) => joinObjectKey(this.folder, name)))
-      .catch(ignoreRetentionError);
+    const keys = names.map((name) => joinObjectKey(this.folder, name));
+    await this.store.delete(keys).catch(ignoreRetentionError);
   }
 
   private getManifestPath(number: number): string {

@@ -48,11 +48,8 @@ export function computeArchiveStartPoint(
   if (archived === undefined) {
     const isContinuedByLogs = (base: GtidSet): boolean =>
       containsGtidSet(base, purged) && containsGtidSet(executed, base);
-    return {
-      archivedGtids: bases.find(isContinuedByLogs) ?? executed,
-      lostGtids: EMPTY_GTID_SET,
-      rolledBackGtids: EMPTY_GTID_SET,
-    };
+    const archivedGtids = bases.find(isContinuedByLogs) ?? executed;
+    return { archivedGtids, lostGtids: EMPTY_GTID_SET, rolledBackGtids: EMPTY_GTID_SET };
   }
   return {
     archivedGtids: archived,

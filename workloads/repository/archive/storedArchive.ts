@@ -1,9 +1,9 @@
 /** Reads a cluster's binary log archive from a store. */
 import { Readable } from "node:stream";
-import { ARCHIVE_FOLDER, formatSegmentNumber, type ArchiveSegment } from "../../../api/wire/archive";
+import { ARCHIVE_FOLDER, type ArchiveSegment } from "../../../api/wire/archive";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import { isCheckpointTrusted } from "./checkpoints";
-import { listSegmentNumbers, BinlogSegmentStore } from "./segments";
+import { formatManifestName, listSegmentNumbers, BinlogSegmentStore } from "./segments";
 import { verifyManifestSignature } from "../catalog/encryption";
 import { joinObjectKey } from "../catalog/layout";
 import { CorruptBackupPartError, verifyBackupParts, readBackupParts } from "../backups/parts";
@@ -53,18 +53,14 @@ export async function openBinlogArchive(
   const get = (name: string): Promise<Readable> => store.get(joinObjectKey(folder, name));
   const cache = new Map<number, Promise<ArchiveSegment>>();
   const read = async (number: number): Promise<ArchiveSegment> => {
-    const name = joinObjectKey(folder, `${formatSegmentNumber(number)}.json`);
+    const name = joinObjectKey(folder, formatManifestName(number));
     const segment = await segments.read(number);
     if (segment === undefined)
       throw new Error(`${name} was deleted while the archive was being read. Try again`);
     return segment;
   };
   const verifySegment = (segment: ArchiveSegment): void =>
-    verifyManifestSignature(
-      joinObjectKey(folder, `${formatSegmentNumber(segment.number)}.json`),
-      segment,
-      key,
-    );
+    verifyManifestSignature(joinObjectKey(folder, formatManifestName(segment.number)), segment, key);
   const lastNumber = segmentNumbers.at(-1);
   const last = lastNumber === undefined ? undefined : await read(lastNumber);
   const lastCheckpoint = checkpoint && isCheckpointTrusted(checkpoint, last, key) ? checkpoint : undefined;
@@ -114,10 +110,9 @@ export async function openBinlogArchive(
     describeMissingData: (requested) =>
       requested.flatMap(({ data, bytes }) => {
         const found = sizesByName.get(data);
-        if (found === undefined) return [`${joinObjectKey(folder, data)} is missing`];
-        return found === bytes
-          ? []
-          : [`${joinObjectKey(folder, data)} has ${found} bytes instead of ${bytes}`];
+        const path = joinObjectKey(folder, data);
+        if (found === undefined) return [`${path} is missing`];
+        return found === bytes ? [] : [`${path} has ${found} bytes instead of ${bytes}`];
       }),
   };
 }

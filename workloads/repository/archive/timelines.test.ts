@@ -87,10 +87,8 @@ async function plan(segments: readonly ArchiveSegment[], backups: readonly Backu
       manifest: backups.find((one) => one.path === path) as BackupManifest,
     }),
   };
-  const planned = await planPointInTimeRecovery(buildHistory(segments), candidates, {
-    to,
-    skipGtids: EMPTY_GTID_SET,
-  });
+  const request = { to, skipGtids: EMPTY_GTID_SET };
+  const planned = await planPointInTimeRecovery(buildHistory(segments), candidates, request);
   return [planned.base.path, ...planned.segments.map(({ number }) => number)];
 }
 
@@ -147,10 +145,8 @@ describe("retention", () => {
 
   test("reports the fork until a backup of the new timeline exists", () => {
     const outline = buildArchiveOutline(buildProgress(FORKED));
-    expect(computeRecoveryWindow([backup(OLD, 28)], outline, since)).toMatchObject({
-      gap: FORK,
-      to: FORK.after,
-    });
+    const window = computeRecoveryWindow([backup(OLD, 28)], outline, since);
+    expect(window).toMatchObject({ gap: FORK, to: FORK.after });
     expect(computeRecoveryWindow([backup(OLD, 28), backup(NEW, 18)], outline, since)).toEqual({
       from: at(118.5),
       to: at(140),
@@ -174,12 +170,10 @@ describe("retention", () => {
 
 test("feeds a replica cluster from a forked archive only when its GTIDs cannot be those of timeline 1", async () => {
   const timelines = await splitArchiveIntoTimelines(buildHistory(FORKED));
-  expect([20, 30, 31].map((number) => followsCurrentTimeline(timelines, parseGtidSet(upTo(number))))).toEqual(
-    [false, false, true],
-  );
-  expect(
-    followsCurrentTimeline(await splitArchiveIntoTimelines(buildHistory(ONLY_OLD)), EMPTY_GTID_SET),
-  ).toBe(true);
+  const follows = (number: number) => followsCurrentTimeline(timelines, parseGtidSet(upTo(number)));
+  expect([20, 30, 31].map(follows)).toEqual([false, false, true]);
+  const unforked = await splitArchiveIntoTimelines(buildHistory(ONLY_OLD));
+  expect(followsCurrentTimeline(unforked, EMPTY_GTID_SET)).toBe(true);
 });
 
 test.each<[Partial<ArchiveContinuityFacts>, object]>([

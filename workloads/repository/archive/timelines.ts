@@ -163,12 +163,7 @@ export async function isBackupOnTimeline(
  * has a transaction of the current one whose GTID that timeline never used.
  */
 export function followsCurrentTimeline([current, ...earlier]: ArchiveTimelines, executed: GtidSet): boolean {
-  const shared = subtractGtidSet(
-    executed,
-    subtractGtidSet(
-      executed,
-      current.lastSegment ? getGtidsAfterSegment(current.lastSegment) : EMPTY_GTID_SET,
-    ),
-  );
+  const archived = current.lastSegment ? getGtidsAfterSegment(current.lastSegment) : EMPTY_GTID_SET;
+  const shared = subtractGtidSet(executed, subtractGtidSet(executed, archived));
   return earlier.every((timeline) => !coversGtids(timeline, shared));
 }

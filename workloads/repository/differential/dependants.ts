@@ -36,10 +36,9 @@ async function readDependencies(
   store: BackupObjectStore,
   objects: readonly StoredObject[],
 ): Promise<Dependency[]> {
-  const paths = objects
-    .filter(({ key }) => mayBelongToDifferential(key))
-    .map(({ key }) => getParentFolder(key));
-  const full = new Set(objects.filter(({ key }) => isFullData(key)).map(({ key }) => getParentFolder(key)));
+  const keys = objects.map(({ key }) => key);
+  const paths = keys.filter(mayBelongToDifferential).map((key) => getParentFolder(key));
+  const full = new Set(keys.filter(isFullData).map((key) => getParentFolder(key)));
   const found: Dependency[] = [];
   for (const path of [...new Set(paths)].sort()) {
     if (full.has(path)) continue;

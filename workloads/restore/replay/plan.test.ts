@@ -37,12 +37,8 @@ interface Scenario {
 }
 
 /** Segment 1 starts after the first backup, or at 0. */
-function buildHistory({
-  transactions,
-  segments,
-  checkpointMicros,
-  deletedSegments = [],
-}: Scenario): ArchiveHistory & { reads: number } {
+function buildHistory(scenario: Scenario): ArchiveHistory & { reads: number } {
+  const { transactions, segments, checkpointMicros, deletedSegments = [] } = scenario;
   const buildSegment = (at: number): ArchiveSegment => {
     const [from, to] = segments[at] ?? [0, 0];
     const held = transactions.slice(from, to);
@@ -438,16 +434,13 @@ describe("generated histories", () => {
       );
       if (found instanceof Error) {
         refused += 1;
-        expect([seed, count === undefined || isAtSeam(scenario, targetTime), found.message]).toEqual([
-          ...[seed, true, found.message],
-        ]);
+        const mayRefuse = count === undefined || isAtSeam(scenario, targetTime);
+        expect(mayRefuse, `seed ${seed}: ${found.message}`).toBe(true);
         continue;
       }
       planned += 1;
-      expect([seed, formatGtidSet(found.gtids)]).toEqual([
-        seed,
-        formatGtids(scenario.transactions.slice(0, count ?? -1)),
-      ]);
+      const committed = formatGtids(scenario.transactions.slice(0, count ?? -1));
+      expect(formatGtidSet(found.gtids), `seed ${seed}`).toBe(committed);
     }
     expect([planned > SEEDS / 4, refused > SEEDS / 20]).toEqual([true, true]);
   });

@@ -183,11 +183,8 @@ async function planFrom(
   const commitTime = lastCommit === undefined || isAhead ? {} : { restoredTo: formatCommitTime(lastCommit) };
   if (containsGtidSet(backupGtids, target.gtids))
     return { base, gtids: backupGtids, segments: [], skippedGtids: EMPTY_GTID_SET, ...commitTime };
-  const segments = await readSegments(
-    history,
-    await findFirstSegmentAfterBackup(history, backupGtids, target),
-    target.endSegmentIndex,
-  );
+  const first = await findFirstSegmentAfterBackup(history, backupGtids, target);
+  const segments = await readSegments(history, first, target.endSegmentIndex);
   assertNoArchiveGap({ history, base, targetGtids: target.gtids, segments });
   const skippedGtids = subtractGtidSet(skipGtids, subtractGtidSet(skipGtids, target.gtids));
   return {
@@ -215,11 +212,8 @@ async function findFirstSegmentAfterBackup(
     const { lost = "" } = await history.readSegment(from);
     if (containsGtidSet(backupGtids, parseGtidSet(lost))) begin = from;
   }
-  return findFirstSegmentIndex(
-    history,
-    [begin, endSegmentIndex],
-    (segment) => !containsGtidSet(backupGtids, getGtidsAfterSegment(segment)),
-  );
+  const isNeeded = (segment: ArchiveSegment) => !containsGtidSet(backupGtids, getGtidsAfterSegment(segment));
+  return findFirstSegmentIndex(history, [begin, endSegmentIndex], isNeeded);
 }
 
 const MAX_CONCURRENT_READS = 16;
@@ -227,10 +221,8 @@ const MAX_CONCURRENT_READS = 16;
 async function readSegments(history: ArchiveHistory, from: number, to: number): Promise<ArchiveSegment[]> {
   const segments: ArchiveSegment[] = [];
   for (let index = from; index < to; index += MAX_CONCURRENT_READS) {
-    const indexes = Array.from(
-      { length: Math.min(MAX_CONCURRENT_READS, to - index) },
-      (_, each) => index + each,
-    );
+    const length = Math.min(MAX_CONCURRENT_READS, to - index);
+    const indexes = Array.from({ length }, (_, each) => index + each);
     segments.push(...(await Promise.all(indexes.map((each) => history.readSegment(each)))));
   }
   return segments;

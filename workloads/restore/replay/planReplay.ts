@@ -73,11 +73,8 @@ async function planWithoutSegments(
   const { path = config.clusterId ?? "", to, skipGtids = "" } = config;
   if (path === "") throw new Error("a restore requires either a backup path or a cluster ID");
   const folder = await resolveHistoryFolder(access.store, path);
-  const archive = await waitForArchive(
-    to?.time,
-    () => openBinlogArchive(access.store, folder, access.key, damaged),
-    access,
-  );
+  const open = () => openBinlogArchive(access.store, folder, access.key, damaged);
+  const archive = await waitForArchive(to?.time, open, access);
   if (archive.segmentNumbers.length === 0 && archive.lastCheckpoint === undefined)
     throw new Error(
       `the store has no archived binary logs of cluster ${folder}, so point-in-time recovery is not possible. Remove "to" to restore only a backup`,
@@ -88,10 +85,8 @@ async function planWithoutSegments(
       `the manifest of binary log segment ${lastDamaged}, at the end of the archive, is damaged. Specify a time or a GTID instead of latest`,
     );
   const candidates = await listCandidates(path, folder, access);
-  const plan = await planPointInTimeRecovery(archive, candidates, {
-    to: to ?? {},
-    skipGtids: parseGtidSet(skipGtids),
-  });
+  const request = { to: to ?? {}, skipGtids: parseGtidSet(skipGtids) };
+  const plan = await planPointInTimeRecovery(archive, candidates, request);
   plan.segments.forEach(archive.verifySegment);
   if (targetsEndOfArchive(to)) archive.verifyArchiveEnd();
   const missing = archive.describeMissingData(plan.segments);
@@ -137,11 +132,10 @@ async function listCandidates(
     if (compareSeries(version, access.serverVersion ?? version) > 0)
       return { problem: `backup ${one} is from MySQL ${version} and needs a cluster of that release series` };
     // A snapshot cannot be chosen here, because its volume must be mounted before the Job starts.
-    return snapshot !== undefined
-      ? {
-          problem: `backup ${one} is a volume snapshot, which must be restored by the name of its MySQLBackup`,
-        }
-      : found;
+    if (snapshot === undefined) return found;
+    return {
+      problem: `backup ${one} is a volume snapshot, which must be restored by the name of its MySQLBackup`,
+    };
   };
   return { paths: await listBaseBackupPaths(access.store, folder), read };
 }

@@ -48,19 +48,13 @@ export async function replayBinlogs(datadir: string, context: BinlogReplayOption
   const { plan, mysqld, dependencies } = context;
   if (plan.segments.length === 0) return;
   await assertReadable(plan.segments, mysqld);
-  dependencies.progress.startPhase(
-    "replaying",
-    plan.segments.reduce((sum, { bytes }) => sum + bytes, 0),
-  );
+  const totalBytes = plan.segments.reduce((sum, { bytes }) => sum + bytes, 0);
+  dependencies.progress.startPhase("replaying", totalBytes);
   const relayLogFolder = getReplayLogDirectory(datadir);
   const sizes = buildReplaySizeOptions(Number(process.env[POD_ENV.memory]) || 0, availableParallelism());
   const options = { ...plan.base.manifest.options, ...sizes };
-  const applier = await BinlogApplier.start(mysqld, {
-    datadir,
-    relayLogFolder,
-    options,
-    skipGtids: plan.skippedGtids,
-  });
+  const skipGtids = plan.skippedGtids;
+  const applier = await BinlogApplier.start(mysqld, { datadir, relayLogFolder, options, skipGtids });
   try {
     await replayBatches(applier, relayLogFolder, context);
     await applier.stop();

@@ -59,11 +59,8 @@ async function resolveTime(
   targetMicros: EpochMicroseconds,
 ): Promise<ResolvedRecoveryTarget> {
   const { length } = history.segmentNumbers;
-  const index = await findFirstSegmentIndex(
-    history,
-    [0, length],
-    ({ lastCommit }) => parseTimestampMicros(lastCommit) > targetMicros,
-  );
+  const endsAfterTarget = ({ lastCommit }: ArchiveSegment) => parseTimestampMicros(lastCommit) > targetMicros;
+  const index = await findFirstSegmentIndex(history, [0, length], endsAfterTarget);
   const beforeGap = await resolveTimeBeforeGap(history, index, targetMicros);
   if (beforeGap) return beforeGap;
   if (index < length)
