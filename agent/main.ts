@@ -32,8 +32,8 @@ import {
 import { createAgentHealthApp, createAgentApiApp } from "./http/apps";
 import { openIntentStore, type IntentStore } from "./http/intent";
 import { createAgentMetrics, type AgentMetrics } from "./http/metrics";
-import { createQuorumRecoveryHandler } from "./http/recovery";
-import { createSwitchoverCheck, type SwitchoverCheck } from "./http/switchoverCheck";
+import { QuorumRecoveryHandler } from "./http/recovery";
+import { createSwitchoverCheck } from "./http/switchoverCheck";
 import { createAgentUpgradeHandler, hashRunningBundle } from "./http/agentUpgrade";
 import { createInPlaceRestoreHandler } from "./http/restore";
 import { createAgentIdentityCheck, listenWithoutTls, listenWithMutualTls } from "./http/servers";
@@ -95,9 +95,7 @@ const RESTART_SWITCHOVER_TIMEOUT_MS = 8_000;
  * time.
  */
 const SHUTDOWN_NOTICE_WAIT_MS = 2_000;
-/**
- * How long proxies get to pause their clients before a switchover. Notifying them takes tens of milliseconds.
- */
+/** Notifying the proxies before a switchover takes tens of milliseconds. */
 const PROXY_PAUSE_TIMEOUT_MS = 300;
 /** The time allowed for a response to be sent before the process exits. */
 const RESPONSE_FLUSH_MS = 200;
@@ -347,18 +345,7 @@ function createTerminationPorts({ target, mysql, peers }: MainDependencies) {
 }
 
 function assembleAgent(parts: MainDependencies): AgentApiDependencies & { readonly metrics: AgentMetrics } {
-  const {
-    env,
-    log,
-    store,
-    intents,
-    peers,
-    certificates,
-    mysql,
-    onFatalError,
-    bundleSha256,
-    bundleRejection,
-  } = parts;
+  const { env, log, store, intents, peers, certificates, mysql, bundleSha256, bundleRejection } = parts;
   const { now } = systemClock;
   const { instance } = env;
   const { publisher, proxies, topologyPublisher, clientDrain } = createClientRouting(parts, {
@@ -369,12 +356,8 @@ function assembleAgent(parts: MainDependencies): AgentApiDependencies & { readon
   const hostStats = watchHostStats(env.paths.data);
   const sessions = new SessionManager(mysql);
   const isWritable = (): boolean => topology.member().mayWrite;
-  const rootBlocker = new RootBlockerMonitor({
-    persistentSession: mysql.persistentSession,
-    sessions,
-    isWritable,
-    log,
-  });
+  const { persistentSession } = mysql;
+  const rootBlocker = new RootBlockerMonitor({ persistentSession, sessions, isWritable, log });
   rootBlocker.start();
   const about = { instance, version: env.version, bundleSha256, getBundleRejection: () => bundleRejection };
   const view = { ...about, publisher, certificates, mysql, intents, hostStats, sessions, rootBlocker, now };
@@ -397,7 +380,7 @@ function assembleAgent(parts: MainDependencies): AgentApiDependencies & { readon
     intent: () => intents.current(),
     clock: systemClock,
     log,
-    onFatalError,
+    onFatalError: parts.onFatalError,
     async exit(clean) {
       log.info({ clean }, "stopping mysqld and exiting");
       if (clean) await yieldToNewPrimary({ topology, now });
@@ -407,7 +390,7 @@ function assembleAgent(parts: MainDependencies): AgentApiDependencies & { readon
       process.exit(0);
     },
   });
-  const onIntent = (intent: ClusterIntent): void => applyIntent(intent, { topology, peers, mysql, log });
+  const onIntent = (intent: ClusterIntent): void => applyIntent(intent, topology, parts);
   const switchoverCheck = createSwitchoverCheck({
     findLongTransactions: () => mysql.findLongTransactions(),
     now,
@@ -426,15 +409,9 @@ function assembleAgent(parts: MainDependencies): AgentApiDependencies & { readon
   };
 }
 
-/**
- * Creates the handlers for requests from an administrator or the controller that the topology does not handle
- * itself.
- */
+/** Covers the requests of an administrator or the controller that the topology does not handle. */
 function createAdminHandlers(
-  parts: MainDependencies & {
-    readonly topology: ReplicationTopology;
-    readonly switchoverCheck: SwitchoverCheck;
-  },
+  parts: MainDependencies & Pick<AgentApiDependencies, "topology" | "switchoverCheck">,
 ): Pick<
   AgentApiDependencies,
   "recovery" | "agentUpgrade" | "inPlaceRestore" | "verification" | "statements"
@@ -444,7 +421,7 @@ function createAdminHandlers(
   if (!env.dataless) statements.start();
   return {
     statements,
-    recovery: createQuorumRecoveryHandler({
+    recovery: new QuorumRecoveryHandler({
       topology,
       fetchStatus: (instance) => fetchPeerStatus(peers, instance),
       auditLogFile: path.join(env.paths.agentState, "recoveries.jsonl"),
@@ -476,17 +453,8 @@ function createAdminHandlers(
 
 function applyIntent(
   intent: ClusterIntent,
-  {
-    topology,
-    peers,
-    mysql,
-    log,
-  }: {
-    topology: ReplicationTopology;
-    peers: PeerNetwork;
-    mysql: MainDependencies["mysql"];
-    log: AgentLogger;
-  },
+  topology: ReplicationTopology,
+  { peers, mysql, log }: MainDependencies,
 ): void {
   const { epoch, generation, members, initialised, stopped, onlineConfig } = intent;
   const { remoteRoot = false, readOnly = false, logs } = intent;

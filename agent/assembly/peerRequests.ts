@@ -24,10 +24,7 @@ export async function fetchPeerStatus(peers: PeerNetwork, instance: string): Pro
   return JSON.parse(reply.body) as MemberStatus;
 }
 
-/**
- * Selects the members that should have the same data as this one, which excludes witnesses and delayed
- * replicas.
- */
+/** Excludes witnesses and delayed replicas, which do not have the same data as this member. */
 export function selectVerificationPeers(
   self: string,
   intents: Pick<IntentStore, "current">,

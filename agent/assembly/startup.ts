@@ -1,4 +1,3 @@
-/** The agent's startup sequence. */
 import type { ReplicationTopology } from "../topology/topology";
 
 export interface AgentStartupSteps {

@@ -50,17 +50,16 @@ test("reads a tagged PREVIOUS_GTIDS event from a real binary log", async () => {
 
 const logs = (...files: (SampleBinlogSpec | Buffer)[]): Promise<string> =>
   writeSampleBinlogs(directory, files);
-const keep = (text: string): ReturnType<typeof parseGtidSet> => parseGtidSet(text);
 
 test("finds no tail when the primary has every transaction", async () => {
   const index = await logs({ previousGtids: `${A}:1-4`, gtids: [`${A}:5`, `${A}:6`] });
-  expect(await findErrantTail(index, keep(`${A}:1-9`))).toEqual({ kind: "none" });
+  expect(await findErrantTail(index, parseGtidSet(`${A}:1-9`))).toEqual({ kind: "none" });
 });
 
 test("truncates at the first transaction that the primary does not have", async () => {
   const gtids = [`${A}:1`, `${A}:2`, `${A}:3`, `${B}:7`];
   const index = await logs({ gtids: [] }, { gtids });
-  const tail = await findErrantTail(index, keep(`${A}:1-2`));
+  const tail = await findErrantTail(index, parseGtidSet(`${A}:1-2`));
   expect(tail).toMatchObject({
     kind: "truncate",
     errantGtids: `${A}:3,${B}:7`,
@@ -75,64 +74,61 @@ test("truncates at the first transaction that the primary does not have", async 
 const impossibleCases: {
   name: string;
   files: (SampleBinlogSpec | Buffer)[];
-  primaryGtids: string;
-  expectedMessage: RegExp;
+  primary: string;
+  reason: RegExp;
   errant: string;
 }[] = [
   {
     name: "an earlier file contains an errant transaction",
     files: [{ gtids: [`${A}:1`, `${A}:2`] }, { previousGtids: `${A}:1-2`, gtids: [`${A}:3`] }],
-    primaryGtids: `${A}:1`,
-    expectedMessage: /earlier binary log/,
+    primary: `${A}:1`,
+    reason: /earlier binary log/,
     errant: `${A}:2-3`,
   },
   {
     name: "a transaction to keep follows an errant one",
     files: [{ gtids: [`${A}:1`, `${A}:2`, `${B}:1`] }],
-    primaryGtids: `${A}:1,${B}:1`,
-    expectedMessage: /followed by/,
+    primary: `${A}:1,${B}:1`,
+    reason: /followed by/,
     errant: `${A}:2`,
   },
   {
     name: "the file is encrypted",
     files: [Buffer.from("fd62696e00", "hex")],
-    primaryGtids: "",
-    expectedMessage: /encrypted/,
+    primary: "",
+    reason: /encrypted/,
     errant: "",
   },
   {
     name: "the file is not a binary log",
     files: [Buffer.from("hello world")],
-    primaryGtids: "",
-    expectedMessage: /not a binary log/,
+    primary: "",
+    reason: /not a binary log/,
     errant: "",
   },
   {
     name: "the file's first events are incomplete",
     files: [buildSampleBinlog({ gtids: [] }).subarray(0, 100)],
-    primaryGtids: "",
-    expectedMessage: /PREVIOUS/,
+    primary: "",
+    reason: /PREVIOUS/,
     errant: "",
   },
 ];
-test.each(impossibleCases)(
-  "does not truncate when $name",
-  async ({ files, primaryGtids, expectedMessage, errant: errantGtids }) => {
-    const tail = await findErrantTail(await logs(...files), keep(primaryGtids));
-    expect(tail).toMatchObject({ kind: "impossible", errantGtids });
-    expect(tail.kind === "impossible" && tail.reason).toMatch(expectedMessage);
-  },
-);
+test.each(impossibleCases)("does not truncate when $name", async ({ files, primary, reason, errant }) => {
+  const tail = await findErrantTail(await logs(...files), parseGtidSet(primary));
+  expect(tail).toMatchObject({ kind: "impossible", errantGtids: errant });
+  expect(tail.kind === "impossible" && tail.reason).toMatch(reason);
+});
 
 test("does not count an incomplete last event as a transaction", async () => {
   const whole = buildSampleBinlog({ gtids: [`${A}:1`, `${A}:2`] });
   const torn = whole.subarray(0, whole.length - (19 + 50 + 4) - 10); // The file ends inside the GTID event of A:2.
-  expect(await findErrantTail(await logs(torn), keep(`${A}:1`))).toEqual({ kind: "none" });
+  expect(await findErrantTail(await logs(torn), parseGtidSet(`${A}:1`))).toEqual({ kind: "none" });
 });
 
 test("saves the tail as a readable log with a record of its GTIDs, then truncates", async () => {
   const index = await logs({ gtids: [`${A}:1`, `${A}:2`, `${A}:3`] });
-  const tail = await findErrantTail(index, keep(`${A}:1`));
+  const tail = await findErrantTail(index, parseGtidSet(`${A}:1`));
   if (tail.kind !== "truncate") throw new Error("expected a tail that can be truncated");
   const discarded = join(directory, "discarded");
   const kept = await truncateBinlogTail(tail, {
@@ -143,7 +139,7 @@ test("saves the tail as a readable log with a record of its GTIDs, then truncate
 
   expect((await stat(tail.file)).size).toBe(tail.offset);
   expect((await readTransactions(tail.file)).map(({ gtid }) => gtid)).toEqual([`${A}:1`]);
-  expect(await findErrantTail(index, keep(`${A}:1`))).toEqual({ kind: "none" });
+  expect(await findErrantTail(index, parseGtidSet(`${A}:1`))).toEqual({ kind: "none" });
   const name = `1970-01-01T00-00-00-000Z-${A}`;
   expect(kept).toBe(`kept in discarded/${name}.binlog`);
   expect((await readdir(discarded)).sort()).toEqual([`${name}.binlog`, `${name}.json`]);
@@ -159,7 +155,7 @@ test("truncates a real binary log at a tagged transaction", async () => {
   await copyFile(getFixturePath(1), join(directory, "binlog.000001"));
   const index = join(directory, "binlog.index");
   await writeFile(index, "./binlog.000001\n");
-  const tail = await findErrantTail(index, keep(`${SERVER}:1-3`));
+  const tail = await findErrantTail(index, parseGtidSet(`${SERVER}:1-3`));
   expect(tail).toMatchObject({
     kind: "truncate",
     offset: 793,
@@ -171,7 +167,7 @@ test("scans a 200 MB file in bounded memory", { timeout: 30_000 }, async () => {
   const gtids = Array.from({ length: 40 }, (_, at) => `${A}:${at + 1}`);
   const index = await logs({ gtids, payloadBytes: 5_000_000 });
   const before = process.memoryUsage().rss;
-  expect(await findErrantTail(index, keep(`${A}:1-39`))).toMatchObject({
+  expect(await findErrantTail(index, parseGtidSet(`${A}:1-39`))).toMatchObject({
     kind: "truncate",
     errantGtids: `${A}:40`,
   });

@@ -41,10 +41,8 @@ describe("locating transactions", () => {
 
   test("reads no file older than the oldest requested transaction", async () => {
     const index = await logs(Buffer.from("not read"), ...sampleLogs.slice(1));
-    expect(await locateTransactions(index, parseGtidSet(`${A}:4-5`))).toMatchObject({
-      missingCount: 0,
-      problems: [],
-    });
+    const found = await locateTransactions(index, parseGtidSet(`${A}:4-5`));
+    expect(found).toMatchObject({ missingCount: 0, problems: [] });
   });
 
   test("returns the readable part of a corrupt file and reports what is missing", async () => {
@@ -61,11 +59,8 @@ describe("locating transactions", () => {
 
   test("finds nothing when the member has no relay logs", async () => {
     const index = join(directory, "relay.index");
-    expect(await locateTransactions(index, parseGtidSet(`${A}:1`))).toEqual({
-      ranges: [],
-      missingCount: 1,
-      problems: [],
-    });
+    const found = await locateTransactions(index, parseGtidSet(`${A}:1`));
+    expect(found).toEqual({ ranges: [], missingCount: 1, problems: [] });
   });
 });
 
@@ -103,14 +98,13 @@ describe("saving discarded transactions", () => {
     discardedAt: new Date(at),
   });
   const name = `1970-01-01T00-00-00-000Z-${A}`;
-  const discard = async (gtids: string, incompleteReason?: string) => ({
-    gtids,
-    incompleteReason,
-    ranges: (await locateTransactions(await logs(...sampleLogs), parseGtidSet(gtids))).ranges,
-  });
+  const save = async (gtids: string, incompleteReason?: string) => {
+    const { ranges } = await locateTransactions(await logs(...sampleLogs), parseGtidSet(gtids));
+    return saveDiscardedTransactions({ gtids, incompleteReason, ranges }, destination());
+  };
 
   test("saves only the requested transactions, after the format description of each file", async () => {
-    const outcome = await saveDiscardedTransactions(await discard(`${A}:2:5`), destination());
+    const outcome = await save(`${A}:2:5`);
     expect(outcome).toMatchObject({ gtids: `${A}:2:5`, kept: `kept in discarded/${name}.binlog` });
     const saved = await readFile(join(directory, "discarded", `${name}.binlog`));
     const head = buildSampleBinlog({ gtids: [] }).subarray(0, 4 + 19 + 99 + 4);
@@ -127,7 +121,7 @@ describe("saving discarded transactions", () => {
   });
 
   test("reuses the record of an earlier attempt even if the logs have changed", async () => {
-    const first = await saveDiscardedTransactions(await discard(`${A}:2-4`), destination());
+    const first = await save(`${A}:2-4`);
     expect(await saveDiscardedTransactions({ gtids: `${A}:4`, ranges: [] }, destination(1000))).toEqual(
       first,
     );
@@ -135,14 +129,9 @@ describe("saving discarded transactions", () => {
   });
 
   test("saves a partial copy, or only a record, when transactions are missing", async () => {
-    const part = await saveDiscardedTransactions(
-      await discard(`${A}:5`, "1 of 2 not found, x is encrypted"),
-      destination(),
-    );
-    expect([
-      isDiscardFullySaved(part),
-      isDiscardFullySaved({ kept: `kept in discarded/${name}.binlog` }),
-    ]).toEqual([false, true]);
+    const part = await save(`${A}:5`, "1 of 2 not found, x is encrypted");
+    expect(isDiscardFullySaved(part)).toBe(false);
+    expect(isDiscardFullySaved({ kept: `kept in discarded/${name}.binlog` })).toBe(true);
     expect(part.kept).toBe(`kept in part in discarded/${name}.binlog: 1 of 2 not found, x is encrypted`);
     const none = await saveDiscardedTransactions(
       { gtids: `${B}:7`, ranges: [], incompleteReason: "no log has them" },
@@ -156,18 +145,14 @@ describe("saving discarded transactions", () => {
 
   test("reports a write failure without rejecting, so that the member can rejoin", async () => {
     await writeFile(join(directory, "discarded"), "in the way");
-    expect((await saveDiscardedTransactions(await discard(`${A}:5`), destination())).kept).toMatch(
-      /^not kept: E/,
-    );
+    expect((await save(`${A}:5`)).kept).toMatch(/^not kept: E/);
   });
 
   test("ignores records that are incomplete or from an older release", async () => {
     await mkdir(join(directory, "discarded"));
     await writeFile(join(directory, "discarded", "a.json"), '{"gtids": "');
     await writeFile(join(directory, "discarded", "b.json"), JSON.stringify({ gtids: `${A}:5` }));
-    expect((await saveDiscardedTransactions(await discard(`${A}:5`), destination())).kept).toMatch(
-      /^kept in/,
-    );
+    expect((await save(`${A}:5`)).kept).toMatch(/^kept in/);
   });
 
   const MIB = 1024 ** 2;
@@ -175,20 +160,19 @@ describe("saving discarded transactions", () => {
     {
       name: "a small tail",
       room: { neededBytes: 9_000, usedBytes: 0, freeBytes: 900 * MIB },
-      expectedMessage: undefined,
+      problem: undefined,
     },
     {
       name: "a copy that exceeds the directory limit",
       room: { neededBytes: 600 * MIB, usedBytes: 500 * MIB, freeBytes: 9_000 * MIB },
-      expectedMessage:
-        "the transactions need 600 MiB, but discarded/ already uses 500 MiB of its 1024 MiB limit",
+      problem: "the transactions need 600 MiB, but discarded/ already uses 500 MiB of its 1024 MiB limit",
     },
     {
       name: "a copy that needs more than half of the free space",
       room: { neededBytes: 600 * MIB, usedBytes: 0, freeBytes: 1_000 * MIB },
-      expectedMessage: "the transactions need 600 MiB, more than half of the 1000 MiB free on the volume",
+      problem: "the transactions need 600 MiB, more than half of the 1000 MiB free on the volume",
     },
-  ])("checks the space for $name", ({ room, expectedMessage }) => {
-    expect(checkDiscardSpace(room)).toBe(expectedMessage);
+  ])("checks the space for $name", ({ room, problem }) => {
+    expect(checkDiscardSpace(room)).toBe(problem);
   });
 });

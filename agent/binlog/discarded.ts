@@ -17,15 +17,12 @@ import type { BinlogKeyLookup } from "./encrypted";
 import { readFreeDiskBytes } from "../store/diskFull";
 
 const MIB = 1024 ** 2;
-/**
- * The limit for the whole directory. A typical tail is a few kilobytes, and the volume is needed for data.
- */
+/** A typical tail is a few kilobytes, and the volume is needed for data. */
 const MAX_DIRECTORY_BYTES = 1024 * MIB;
 
 export interface TransactionsToDiscard {
   readonly gtids: GtidText;
   readonly ranges: readonly BinlogRange[];
-  /** Why the ranges are incomplete. Absent if they are complete. */
   readonly incompleteReason?: string;
 }
 
@@ -46,7 +43,6 @@ export interface DiscardOutcome {
   readonly kept: string;
 }
 
-/** Returns true if every discarded transaction was saved, or if there were none. */
 export const isDiscardFullySaved = ({ kept }: Pick<DiscardOutcome, "kept">): boolean =>
   kept === "" || /^kept in (?!part )/.test(kept);
 

@@ -40,21 +40,12 @@ async function readDecrypted(path: string): Promise<Buffer> {
 test("reads an encrypted log with its key and reports a missing or wrong key", async () => {
   const { gtids, problem } = await readGtidsFromLogs(index, keys);
   expect([gtids, problem]).toEqual([parseGtidSet(`${SERVER}:1-9`), undefined]);
-  await expect(scanBinlogFile(file, () => true)).rejects.toThrow("is encrypted");
-  await expect(
-    scanBinlogFile(
-      file,
-      () => true,
-      () => undefined,
-    ),
-  ).rejects.toThrow(`the keyring does not contain key MySQLReplicationKey_${SERVER}_1`);
-  await expect(
-    scanBinlogFile(
-      file,
-      () => true,
-      () => Buffer.alloc(32),
-    ),
-  ).rejects.toThrow("encrypted with a different key");
+  const scan = (lookup?: typeof keys) => scanBinlogFile(file, () => true, lookup);
+  await expect(scan()).rejects.toThrow("is encrypted");
+  await expect(scan(() => undefined)).rejects.toThrow(
+    `the keyring does not contain key MySQLReplicationKey_${SERVER}_1`,
+  );
+  await expect(scan(() => Buffer.alloc(32))).rejects.toThrow("encrypted with a different key");
 });
 
 test("truncates an encrypted log and encrypts the saved tail", async () => {

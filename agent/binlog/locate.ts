@@ -31,14 +31,10 @@ export interface LocatedTransactions {
   readonly ranges: readonly BinlogRange[];
   /** The number of transactions that were not found or are incomplete. */
   readonly missingCount: number;
-  /** What could not be read, and why. */
   readonly problems: readonly string[];
 }
 
-/**
- * Returns the logs, newest first. A missing index means no logs. An interrupted clone can remove listed
- * files.
- */
+/** Newest first. A missing index means no logs. An interrupted clone can remove listed files. */
 async function listLogs(index: string): Promise<string[]> {
   const files = await readBinlogIndex(index).catch(() => []);
   const exists = await Promise.all(files.map(pathExists));
@@ -109,7 +105,6 @@ async function search(file: string, wanted: GtidSet, keys?: BinlogKeyLookup): Pr
 
 export interface LoggedGtids {
   readonly gtids: GtidSet;
-  /** Why the set may be incomplete. */
   readonly problem?: string;
 }
 
@@ -122,25 +117,22 @@ export async function readGtidsFromLogs(index: string, keys?: BinlogKeyLookup): 
     if (!(error instanceof EmptyBinlogError)) problem ??= getErrorMessage(error);
   };
   for (const file of await listLogs(index)) {
-    let loggedGtids: GtidSet | undefined;
+    let gtids: GtidSet | undefined;
     const names: string[] = [];
     const fold = (): void =>
-      void (loggedGtids = unionGtidSets(
-        loggedGtids ?? EMPTY_GTID_SET,
-        parseGtidSet(names.splice(0).join(",")),
-      ));
+      void (gtids = unionGtidSets(gtids ?? EMPTY_GTID_SET, parseGtidSet(names.splice(0).join(","))));
     await scanBinlogFile(file, () => false, keys).then(
-      ({ previousGtids }) => (loggedGtids = previousGtids),
+      ({ previousGtids }) => (gtids = previousGtids),
       recordProblem,
     );
-    if (loggedGtids === undefined) continue; // Fall back to the previous file.
+    if (gtids === undefined) continue; // Fall back to the previous file.
     const add = ({ gtid }: BinlogTransaction): boolean => {
       if (gtid !== undefined && names.push(gtid) >= MERGE_BATCH_SIZE) fold();
       return true;
     };
     await scanBinlogFile(file, add, keys).catch(recordProblem);
     fold();
-    return { gtids: loggedGtids, problem };
+    return { gtids, problem };
   }
   return { gtids: EMPTY_GTID_SET, problem };
 }

@@ -135,7 +135,6 @@ export interface BinlogFileReader {
   readonly baseOffset: number;
   readonly size: number;
   read(offset: number, length: number): Promise<Buffer>;
-  /** Returns the bytes if they are already buffered. */
   readBuffered(offset: number, length: number): Buffer | undefined;
 }
 

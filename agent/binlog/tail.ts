@@ -24,21 +24,16 @@ export type BinlogTail =
     }
   | { readonly kind: "impossible"; readonly reason: string; readonly errantGtids: GtidText };
 
-/**
- * Returns the paths of the binary logs in order. Relative paths are resolved against the index's directory.
- */
+/** Returns the paths in order. Relative ones are resolved against the index's directory. */
 export async function readBinlogIndex(index: string): Promise<string[]> {
   const lines = (await readFile(index, "utf8")).split("\n").filter((line) => line !== "");
   return lines.map((line) => (isAbsolute(line) ? line : join(dirname(index), line)));
 }
 
-/**
- * Finds logged transactions that are not in `gtidsToKeep`. It reads only the last file, whose PREVIOUS_GTIDS
- * covers the others.
- */
+/** `keep` has the GTIDs to keep. Reads only the last file, whose PREVIOUS_GTIDS covers the others. */
 export async function findErrantTail(
   index: string,
-  gtidsToKeep: GtidSet,
+  keep: GtidSet,
   keys?: BinlogKeyLookup,
 ): Promise<BinlogTail> {
   const file = (await readBinlogIndex(index)).at(-1);
@@ -47,17 +42,12 @@ export async function findErrantTail(
   let errantSeen = false;
   try {
     const visit = (transaction: BinlogTransaction): boolean => {
-      errantSeen ||= !isKept(transaction, gtidsToKeep);
+      errantSeen ||= !isKept(transaction, keep);
       if (errantSeen) transactions.push(transaction); // Only the tail is held in memory.
       return true;
     };
     const { previousGtids } = await scanBinlogFile(file, visit, keys);
-    return classifyTail({
-      file,
-      gtidsToKeep,
-      earlierErrantGtids: subtractGtidSet(previousGtids, gtidsToKeep),
-      transactions,
-    });
+    return classifyTail({ file, keep, earlierErrant: subtractGtidSet(previousGtids, keep), transactions });
   } catch (error) {
     if (error instanceof UnreadableBinlogError)
       return { kind: "impossible", reason: error.message, errantGtids: "" };
@@ -71,29 +61,29 @@ function isKept({ gtid }: BinlogTransaction, keep: GtidSet): boolean {
 
 interface FoundTail {
   readonly file: string;
-  readonly gtidsToKeep: GtidSet;
-  readonly earlierErrantGtids: GtidSet;
+  readonly keep: GtidSet;
+  readonly earlierErrant: GtidSet;
   /** The first errant transaction and all that follow it. */
   readonly transactions: readonly BinlogTransaction[];
 }
 
-function classifyTail({ file, gtidsToKeep, earlierErrantGtids, transactions }: FoundTail): BinlogTail {
+function classifyTail({ file, keep, earlierErrant, transactions }: FoundTail): BinlogTail {
   const names = transactions.flatMap(({ gtid }) => (gtid === undefined ? [] : [gtid]));
-  const errantGtids = formatGtidList(names.filter((gtid) => !hasGtid(gtidsToKeep, gtid)));
+  const errantGtids = formatGtidList(names.filter((gtid) => !hasGtid(keep, gtid)));
   const impossible = (reason: string, all = errantGtids): BinlogTail => ({
     kind: "impossible",
     reason,
     errantGtids: all,
   });
-  if (earlierErrantGtids.size > 0) {
-    const all = formatGtidList([formatGtidSet(earlierErrantGtids), errantGtids]);
+  if (earlierErrant.size > 0) {
+    const all = formatGtidList([formatGtidSet(earlierErrant), errantGtids]);
     return impossible("an earlier binary log contains transactions that the primary does not have", all);
   }
   const [first] = transactions;
   if (first === undefined) return { kind: "none" };
   if (names.length < transactions.length)
     return impossible("the end of the binary log contains transactions without a GTID");
-  if (transactions.some((transaction) => isKept(transaction, gtidsToKeep)))
+  if (transactions.some((transaction) => isKept(transaction, keep)))
     return impossible("an errant transaction is followed by transactions that the primary has");
   return { kind: "truncate", file, offset: first.offset, errantGtids };
 }

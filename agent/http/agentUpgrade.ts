@@ -43,7 +43,6 @@ export interface AgentUpgradeRejection {
 }
 
 export interface AgentUpgradeHandler {
-  /** @param sha256 the expected SHA-256 of the bundle, in hex */
   upgrade(bundle: Buffer, sha256: string): Promise<AgentUpdateResponse | AgentUpgradeRejection>;
 }
 

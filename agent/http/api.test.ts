@@ -1,4 +1,3 @@
-/** Tests the handlers against a stub topology. */
 import { describe, expect, test } from "vitest";
 import type { ClusterIntent } from "../../api/wire/intent";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
@@ -13,14 +12,11 @@ const stubDependencies = (topology: Partial<ReplicationTopology>, more: object =
 
 describe("switchover request", () => {
   const wanted = { to: "x-1", reason: "asked for" };
-  /** `successors` lists the results of the topology's successive checks of x-1. */
-  async function requestSwitchover(
-    successors: SwitchoverTargetResult[],
-    verdict: SwitchoverCheckResult = {},
-  ) {
+  /** `targets` lists the results of the topology's successive checks of x-1. */
+  async function requestSwitchover(targets: SwitchoverTargetResult[], verdict: SwitchoverCheckResult = {}) {
     const ordered: unknown[] = [];
     const topology: Partial<ReplicationTopology> = {
-      selectSwitchoverTarget: () => successors.shift() ?? { reason: "not expected" },
+      selectSwitchoverTarget: () => targets.shift() ?? { reason: "not expected" },
       startSwitchover: (order) => void ordered.push(order),
       member: () => ({ epoch: 7 }) as MemberSummary,
     };
@@ -40,14 +36,14 @@ describe("switchover request", () => {
   });
 
   test.each([
-    { name: "no replica is eligible", successors: [{ reason: "x-1 lags" }], reason: "x-1 lags" },
+    { name: "no replica is eligible", targets: [{ reason: "x-1 lags" }], reason: "x-1 lags" },
     {
       name: "the target fails while mysqld is being checked",
-      successors: [fit, { reason: "x-1 is gone" }],
+      targets: [fit, { reason: "x-1 is gone" }],
       reason: "x-1 is gone",
     },
-  ])("is rejected when $name", async ({ successors, reason }) => {
-    expect(await requestSwitchover(successors)).toEqual({ answer: { accepted: false, reason }, ordered: [] });
+  ])("is rejected when $name", async ({ targets, reason }) => {
+    expect(await requestSwitchover(targets)).toEqual({ answer: { accepted: false, reason }, ordered: [] });
   });
 });
 
@@ -59,45 +55,37 @@ describe("replica probe", () => {
     canCommit?: boolean;
     usePrimary?: ClusterIntent["usePrimary"];
     snapshot?: MysqldSnapshot;
-    servesReads: boolean;
+    passes: boolean;
   }[] = [
-    { name: "passes on a replica", member: follower, servesReads: true },
-    { name: "fails on a lagging replica", member: { ...follower, lagMs: 2_000 }, servesReads: false },
+    { name: "passes on a replica", member: follower, passes: true },
+    { name: "fails on a lagging replica", member: { ...follower, lagMs: 2_000 }, passes: false },
     {
       name: "prefers the lag that mysqld reports",
       member: follower,
       snapshot: { lagMs: 2_000 },
-      servesReads: false,
+      passes: false,
     },
-    { name: "fails on an offline replica", member: { ...follower, servesReads: false }, servesReads: false },
-    {
-      name: "fails on the primary by default",
-      member: { role: "primary" },
-      canCommit: true,
-      servesReads: false,
-    },
+    { name: "fails on an offline replica", member: { ...follower, servesReads: false }, passes: false },
+    { name: "fails on the primary by default", member: { role: "primary" }, canCommit: true, passes: false },
     {
       name: "passes on the primary with usePrimary: always",
       member: { role: "primary" },
       canCommit: true,
       usePrimary: "always",
-      servesReads: true,
+      passes: true,
     },
     {
       name: "fails on a primary that cannot commit, even with usePrimary: always",
       member: { role: "primary" },
       canCommit: false,
       usePrimary: "always",
-      servesReads: false,
+      passes: false,
     },
   ];
-  test.each(cases)(
-    "$name",
-    ({ member, canCommit = false, usePrimary = "fallback", snapshot, servesReads }) => {
-      const topology = { member: () => member as MemberSummary, canCommit: () => canCommit };
-      const intents = { current: () => ({ usePrimary, maxLagMs: 1_000 }) };
-      const parts = stubDependencies(topology, { intents, mysql: { snapshot: () => snapshot ?? {} } });
-      expect(createHealthEndpoints(parts, {} as AgentMetrics).servesReads()).toBe(servesReads);
-    },
-  );
+  test.each(cases)("$name", ({ member, canCommit = false, usePrimary = "fallback", snapshot, passes }) => {
+    const topology = { member: () => member as MemberSummary, canCommit: () => canCommit };
+    const intents = { current: () => ({ usePrimary, maxLagMs: 1_000 }) };
+    const parts = stubDependencies(topology, { intents, mysql: { snapshot: () => snapshot ?? {} } });
+    expect(createHealthEndpoints(parts, {} as AgentMetrics).servesReads()).toBe(passes);
+  });
 });

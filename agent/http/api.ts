@@ -13,14 +13,7 @@ import { DESIRED_ACCOUNTS_SCHEMA } from "../../api/wire/users";
 import { digestActiveCertificate } from "../../api/plan/activeCertificate";
 import type { ReplicaDrain } from "../routing/drain/replicaDrain";
 import { readPrivateMemoryBytes, type HostStats } from "../runtime/hostStats";
-import type { AuthCacheWarmerPort } from "../accounts/users/logins/authCacheWarmer";
-import type { UpgradeChecker } from "../mysqld/lifecycle/upgradeCheck";
-import type {
-  DeclaredAccountsPort,
-  DiskTestPort,
-  SiteSwitchoverPort,
-  DataVerificationPort,
-} from "../member/control";
+import type { MemberMysqld } from "../member/control";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
 import type { CertificateSource } from "../peers";
 import type { EndpointPublisher, PrimaryServiceWatcher, ProxyRouteNotifier } from "../routing/publish";
@@ -37,19 +30,14 @@ import type { DataVerifier } from "../diagnostics/verify/job";
 import { handleChecksumRequest } from "../diagnostics/verify/reader";
 import type { RootBlockerMonitor } from "../diagnostics/sessions/blocker";
 import type { SessionManager } from "../diagnostics/sessions/manager";
-import type { StatementStatisticsSource } from "../diagnostics/statements/history";
+import type { StatementCostHistory } from "../diagnostics/statements/history";
 import type { SwitchoverCheck } from "./switchoverCheck";
 
 export interface AgentApiDependencies {
   readonly instance: string;
   readonly version: string;
   readonly topology: ReplicationTopology;
-  readonly mysql: { snapshot(): MysqldSnapshot } & DeclaredAccountsPort &
-    AuthCacheWarmerPort &
-    UpgradeChecker &
-    SiteSwitchoverPort &
-    DiskTestPort &
-    DataVerificationPort;
+  readonly mysql: MemberMysqld;
   readonly intents: IntentStore;
   readonly hostStats: HostStats;
   readonly publisher: EndpointPublisher;
@@ -62,12 +50,10 @@ export interface AgentApiDependencies {
   readonly inPlaceRestore: InPlaceRestoreHandler;
   readonly verification: DataVerifier;
   readonly switchoverCheck: SwitchoverCheck;
-  readonly statements: StatementStatisticsSource;
+  readonly statements: StatementCostHistory;
   readonly sessions: Pick<SessionManager, "list" | "kill">;
   readonly rootBlocker: Pick<RootBlockerMonitor, "current">;
-  /** SHA-256 of the running bundle. */
   readonly bundleSha256: string;
-  /** Returns the reason why the last uploaded bundle is not in use. */
   readonly getBundleRejection: () => string | undefined;
   readonly onIntent: (intent: ClusterIntent) => void;
   /** Monotonic ms. */
@@ -214,9 +200,7 @@ export function createAgentApi(dependencies: AgentApiDependencies): AgentApi {
   };
 }
 
-/**
- * Checks whether clients may read from this member. A replica must be replicating and within the lag limit.
- */
+/** A replica must be replicating and within the lag limit. */
 export function canServeReads({
   topology,
   intents,

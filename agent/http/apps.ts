@@ -47,9 +47,7 @@ interface ErrorResponse {
 }
 
 export interface AgentApi {
-  /**
-   * Returns the port on which the local mysqld accepts other members, or undefined if it is not known yet.
-   */
+  /** The port on which the local mysqld accepts other members, once it is known. */
   membersPort(): number | undefined;
   status(): MemberStatus;
   putIntent(body: unknown): Promise<IntentUpdateResult>;
@@ -70,11 +68,8 @@ export interface AgentApi {
   testDisk(): void;
   checksum(body: unknown): Promise<ChecksumResponse | VerificationRejection>;
   upgradeAgent(bundle: Buffer, sha256: string): Promise<AgentUpdateResponse | AgentUpgradeRejection>;
-  /** Lists the features in use here that the given MySQL series has removed. */
   findRemovedFeatures(series: string): Promise<UpgradeCheckResponse | ErrorResponse>;
-  /** Returns the most expensive recent statements. */
   topStatements(): Promise<TopStatementsReport | ErrorResponse>;
-  /** Returns a sample statement for the digest, with its execution plan. */
   statementExample(digest: string): Promise<StatementExample | ErrorResponse>;
   listSessions(): Promise<SessionList | ErrorResponse>;
   killSessions(body: unknown): Promise<KillResponse | ErrorResponse>;
@@ -91,7 +86,6 @@ export interface AgentHealthEndpoints {
   isLive(): boolean;
   isReady(): boolean;
   isPrimary(): boolean;
-  /** True if the member serves reads and is within the lag limit. */
   servesReads(): boolean;
   /**
    * Long-polls for the route: resolves when its tag differs from `after`, or after a timeout. `holder` is the
@@ -220,7 +214,6 @@ export function createAgentApiApp(api: AgentApi, isAgent: AgentIdentityCheck): E
   return addErrorHandlers(app);
 }
 
-/** Sends a result, or an error status with its reason. */
 function send(response: Response, answer: object): void {
   if (!("reason" in answer && "status" in answer)) return void response.json(answer);
   response
@@ -228,10 +221,7 @@ function send(response: Response, answer: object): void {
     .json({ reason: answer.reason, ...("code" in answer && { code: answer.code }) });
 }
 
-/**
- * Creates the application for port 8080: plain HTTP, read-only, and with nothing that a NetworkPolicy needs
- * to hide.
- */
+/** Port 8080 is plain HTTP, read-only, and has nothing that a NetworkPolicy needs to hide. */
 export function createAgentHealthApp(probes: AgentHealthEndpoints): Express {
   const app = createBaseApp();
   const probe = (path: string, check: () => boolean): void => {
@@ -267,7 +257,6 @@ function createBaseApp(): Express {
   return app;
 }
 
-/** An error as Express throws it. */
 type HttpError = Error & { readonly status?: number; readonly type?: string };
 
 /** Responds to unknown routes and errors with a one-line reason, never with a stack trace. */

@@ -29,11 +29,8 @@ const ROLES = ["primary", "replica", "learner", "witness", "unknown"] as const;
 export function createAgentMetrics(source: AgentMetricsSource): AgentMetrics {
   const registry = new Registry();
   addGauges(registry, source);
-  return {
-    metricsRecorder: countTraffic(registry),
-    text: () => registry.metrics(),
-    contentType: registry.contentType,
-  };
+  const metricsRecorder = countTraffic(registry);
+  return { metricsRecorder, text: () => registry.metrics(), contentType: registry.contentType };
 }
 
 function addGauges(registry: Registry, source: AgentMetricsSource): void {
@@ -108,9 +105,7 @@ function addGauges(registry: Registry, source: AgentMetricsSource): void {
   addExternalAcknowledgers(registry, source);
 }
 
-/**
- * These gauges apply to the primary of a cluster that replicates from another cluster or an external server.
- */
+/** For the primary of a cluster that replicates from another cluster or an external server. */
 function addStandbyGauges(
   gauge: (name: string, help: string, read: () => number | undefined) => void,
   source: AgentMetricsSource,

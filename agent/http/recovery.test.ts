@@ -16,7 +16,7 @@ import {
 import { createFakeRaftTopology } from "../../test/samples/topology";
 import { silentLog } from "../runtime/log";
 import type { RaftEvent, RaftState } from "../raft/core/types";
-import { createQuorumRecoveryHandler, type QuorumRecoveryHandler } from "./recovery";
+import { QuorumRecoveryHandler } from "./recovery";
 
 describe("recovery from quorum loss", () => {
   let directory: string;
@@ -42,7 +42,7 @@ describe("recovery from quorum loss", () => {
       if (event.type !== "recover") return;
       state = { ...state, durable: { ...state.durable, clusterId: event.clusterId } };
     };
-    recovery = createQuorumRecoveryHandler({
+    recovery = new QuorumRecoveryHandler({
       topology: createFakeRaftTopology(() => state, { now: () => SAMPLE_NOW_MS, post }),
       fetchStatus: async (instance) => {
         const status = statuses[instance];

@@ -41,18 +41,9 @@ export interface QuorumRecoveryRejection {
   readonly code?: RecoveryRejectionCode;
 }
 
-export interface QuorumRecoveryHandler {
-  handle(body: unknown): Promise<QuorumRecoveryPlan | QuorumRecoveryResult | QuorumRecoveryRejection>;
-}
-
-/** How long the topology may take to adopt the new cluster ID. */
 const STEP_TIMEOUT_MS = 5_000;
 
-export function createQuorumRecoveryHandler(ports: QuorumRecoveryDependencies): QuorumRecoveryHandler {
-  return new TwoStepRecovery(ports);
-}
-
-class TwoStepRecovery implements QuorumRecoveryHandler {
+export class QuorumRecoveryHandler {
   private pendingPlan: { readonly plan: QuorumRecoveryPlan; readonly plannedAt: number } | undefined;
 
   constructor(private readonly ports: QuorumRecoveryDependencies) {}
@@ -66,11 +57,7 @@ class TwoStepRecovery implements QuorumRecoveryHandler {
   private async plan(): Promise<QuorumRecoveryPlan | QuorumRecoveryRejection> {
     const found = await this.assess();
     if ("reason" in found) return found;
-    const plan: QuorumRecoveryPlan = {
-      token: randomBytes(16).toString("hex"),
-      clusterId: randomUUID(),
-      ...found,
-    };
+    const plan = { token: randomBytes(16).toString("hex"), clusterId: randomUUID(), ...found };
     this.pendingPlan = { plan, plannedAt: this.ports.wallClock() };
     await this.writeAuditEntry("planned", plan);
     return plan;
@@ -139,7 +126,7 @@ class TwoStepRecovery implements QuorumRecoveryHandler {
         "MysqldStarting",
       );
     const { lastEpoch: lastTerm, received, receivedEpoch } = topology.recovery.getSurvivorState();
-    const memberAhead = findMemberAhead(received, statuses);
+    const memberAhead = findMemberAhead(received, statuses.values());
     if (memberAhead !== undefined)
       return reject(
         `${memberAhead} has transactions that ${getInstanceName(member.id)} is missing: recover from ${memberAhead} instead`,
@@ -195,13 +182,9 @@ const reject = (reason: string, code: RecoveryRejectionCode = "NotPossible"): Qu
 const isGtidSetPending = ({ received, mysqld }: MemberStatus): boolean =>
   received === undefined && (mysqld === "starting" || mysqld === "rewinding");
 
-/** Returns a reachable member that has transactions which this member is missing. */
-function findMemberAhead(
-  received: string,
-  statuses: ReadonlyMap<MemberId, MemberStatus>,
-): string | undefined {
+function findMemberAhead(received: string, statuses: Iterable<MemberStatus>): string | undefined {
   const receivedSet = parseGtidSet(received);
-  for (const status of statuses.values())
+  for (const status of statuses)
     if (status.received !== undefined && !containsGtidSet(receivedSet, parseGtidSet(status.received)))
       return status.name;
   return undefined;

@@ -41,31 +41,29 @@ describe("rejects a data swap", () => {
     state?: Partial<RaftState>;
     take?: "former";
     directories?: Partial<typeof preparedOnly>;
-    expectedMessage: string;
+    reason: string;
   }[] = [
-    { state: { dataless: true }, expectedMessage: "shop-0 is a witness and has no data" },
-    { state: { shuttingDown: true }, expectedMessage: "shop-0 is shutting down" },
+    { state: { dataless: true }, reason: "shop-0 is a witness and has no data" },
+    { state: { shuttingDown: true }, reason: "shop-0 is shutting down" },
     {
       state: { intent: { ...intent, stopped: false } },
-      expectedMessage: "shop-0 has not been notified yet that the cluster is closed to clients",
+      reason: "shop-0 has not been notified yet that the cluster is closed to clients",
     },
-    { state: { writable: true }, expectedMessage: "shop-0 has not closed to clients yet" },
-    { state: { fencing: true }, expectedMessage: "shop-0 has not closed to clients yet" },
-    { directories: { hasPrepared: false }, expectedMessage: "shop-0 has no restored data to swap in" },
+    { state: { writable: true }, reason: "shop-0 has not closed to clients yet" },
+    { state: { fencing: true }, reason: "shop-0 has not closed to clients yet" },
+    { directories: { hasPrepared: false }, reason: "shop-0 has no restored data to swap in" },
     {
       directories: { hasFormer: true },
-      expectedMessage: "shop-0 still has the pre-restore data of an earlier restore",
+      reason: "shop-0 still has the pre-restore data of an earlier restore",
     },
-    { take: "former", expectedMessage: "shop-0 has no pre-restore data to roll back to" },
+    { take: "former", reason: "shop-0 has no pre-restore data to roll back to" },
     {
       state: { durable: { ...closed.durable, term: 5 } },
-      expectedMessage: "shop-0 was not the last primary and may be missing commits",
+      reason: "shop-0 was not the last primary and may be missing commits",
     },
   ];
-  test.each(cases)("$expectedMessage", ({ state, take = "prepared", directories, expectedMessage }) => {
-    expect(findBlocker({ ...closed, ...state }, take, { ...preparedOnly, ...directories })).toBe(
-      expectedMessage,
-    );
+  test.each(cases)("$reason", ({ state, take = "prepared", directories, reason }) => {
+    expect(findBlocker({ ...closed, ...state }, take, { ...preparedOnly, ...directories })).toBe(reason);
   });
 });
 
@@ -134,10 +132,8 @@ describe("restore request", () => {
   test("is rejected if the accounts cannot be read, unless it is a rollback", async () => {
     keep = () => Promise.reject(new Error("no answer"));
     const swap = (take: string) => handler.handle({ step: "swap", take, clusterId: ID });
-    expect(await swap("prepared")).toEqual({
-      status: 409,
-      reason: "failed to read the current accounts: no answer",
-    });
+    const reason = "failed to read the current accounts: no answer";
+    expect(await swap("prepared")).toEqual({ status: 409, reason });
     mkdirSync(join(volume, "restore/former"));
     expect(await swap("former")).toEqual({ done: false, keepsAccounts: true });
   });

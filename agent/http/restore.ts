@@ -29,10 +29,7 @@ import {
 export interface InPlaceRestoreDependencies {
   readonly topology: Pick<ReplicationTopology, "member" | "getSwapReadiness" | "close">;
   readonly paths: RestorePaths & LocalMysqldPaths;
-  /**
-   * Saves the current accounts so that they carry over to the restored data. Defaults to reading the local
-   * mysqld.
-   */
+  /** The current accounts carry over to the restored data. Defaults to reading the local mysqld. */
   readonly preserveAccounts?: typeof preserveLocalServerAccounts;
   readonly log: AgentLogger;
 }
@@ -86,7 +83,6 @@ export function createInPlaceRestoreHandler(ports: InPlaceRestoreDependencies): 
   };
 }
 
-/** The data directories that exist alongside the one in use. */
 export interface InactiveDataDirectories {
   readonly hasPrepared: boolean;
   readonly hasFormer: boolean;

@@ -17,7 +17,6 @@ export interface MemberStatusInput {
   readonly snapshot: MysqldSnapshot;
   readonly history: MemberHistory;
   readonly intent?: ClusterIntent;
-  /** The reason why the controller's current intent is not for this volume. */
   readonly clusterMismatch?: string;
   readonly disk?: MemberStatus["disk"];
   readonly rootBlocker?: MemberStatus["rootBlocker"];

@@ -6,36 +6,29 @@ import type { DesiredAccounts } from "../../api/wire/users";
 import type { ExplainResult } from "../mysqld/explain";
 import type { UpgradeChecker } from "../mysqld/lifecycle/upgradeCheck";
 import type { SqlRow } from "../mysqld/connections/session";
-import type { AuthCacheWarmerPort } from "../accounts/users/logins/authCacheWarmer";
+import type { AuthCacheWarmer } from "../accounts/users/logins/authCacheWarmer";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
 import type { LongTransactionSummary } from "../mysqld/clients/longTransactions";
 import type { PodLogSettings } from "../supervisor/logFormat";
 import type { ReplicationLinkSession } from "../replicaCluster/linkClient";
 
-/** Sets the options that MySQL accepts without a restart. */
-export interface DynamicOptionsControl {
-  /**
-   * Sets the options in the background if mysqld is running, and again after each start. The snapshot reports
-   * the result.
-   */
-  applyOnlineConfig(config: Readonly<Record<string, string>>): void;
-}
-
 /** A member's settings that are independent of its Raft role. */
 export interface MemberSettingsControl {
-  /** Whether root may log in from the network. */
+  /**
+   * Sets the options that MySQL accepts without a restart, in the background if mysqld is running and again
+   * after each start. The snapshot reports the result.
+   */
+  applyOnlineConfig(config: Readonly<Record<string, string>>): void;
   setRootAccess(access: { readonly remote: boolean }): void;
   /** Takes effect at this member's next promotion. A current primary is not changed. */
   setReadOnly(readOnly: boolean): void;
   /** Sets which cluster the data belongs to, and which cluster it replicates from (agent/replicaCluster). */
   setSite(site: SiteIntent): void;
-  /** Sets whether the whole cluster is being stopped. */
   setStopped(stopped: boolean): void;
   /** Returns the time until the supervisor of a terminating pod kills mysqld. */
   getShutdownRemainingMs(): number;
   /** Starts the next agent from this bundle. @throws Error with the supervisor's reason */
   tryBundle(path: string): Promise<void>;
-  /** Why the last bundle that was sent is not in use. */
   readBundleRejection(): Promise<string | undefined>;
 }
 
@@ -64,7 +57,6 @@ export interface SiteSwitchoverPort {
   openLink(): Promise<ReplicationLinkSession>;
 }
 
-/** Runs SQL in one particular session. */
 export interface SqlBatchRunner {
   /**
    * Returns the rows of each statement. Locks persist between calls, because the session is the same.
@@ -72,32 +64,25 @@ export interface SqlBatchRunner {
    */
   runBatch(statements: readonly string[], limitMs: number): Promise<readonly (readonly SqlRow[])[]>;
 }
-export interface DataVerificationPort {
-  readonly verificationSession: SqlBatchRunner;
-}
 
-export interface DiskTestPort {
-  /** Starts a write test of the data volume, unless one ran recently. The snapshot reports the result. */
-  testDisk(): void;
-}
-
-/** Serves the query logs and the statement statistics (logs/, statements/). */
+/** Serves the query logs, the statement statistics, data verification and the disk test. */
 export interface MysqldDiagnosticsPort {
+  readonly verificationSession: SqlBatchRunner;
   readonly diagnosticsSession: SqlBatchRunner;
   /** A session that stays open anyway, for frequent quick queries that would otherwise need a login each. */
   readonly persistentSession: SqlBatchRunner;
   /** Returns the execution plan of an application statement. Never rejects. */
   explain(statement: string, database: string | undefined): Promise<ExplainResult>;
-  /** Porpoise's own accounts. */
   listOwnUsers(): Promise<readonly string[]>;
   /** Whether the agent itself opened this connection under the user's name. */
   isExcludedLogin(id: number, user: string): boolean;
   /** Sets the format of the pod's log. Never rejects. */
   setLogFormat(settings: PodLogSettings): Promise<void>;
+  /** Starts a write test of the data volume, unless one ran recently. The snapshot reports the result. */
+  testDisk(): void;
 }
 
-/** Manages the accounts and databases declared with MySQLUser and MySQLDatabase. */
-export interface DeclaredAccountsPort {
+export interface DeclaredAccountsPort extends Pick<AuthCacheWarmer, "addPasswords"> {
   /** Enforces them while this member is the primary. Returns the reason if the request is rejected. */
   setDesiredAccounts(desired: DesiredAccounts): string | undefined;
   getAccountsReport(): AccountsReport;
@@ -105,32 +90,22 @@ export interface DeclaredAccountsPort {
 }
 
 export interface MysqldProcessControl {
-  /**
-   * Arms or disarms the watchdog, which stops a writable mysqld if the lease is not renewed. Resolves once
-   * the change is in effect.
-   */
+  /** The watchdog stops a writable mysqld if the lease is not renewed. Resolves once in effect. */
   setWatchdogArmed(armed: boolean): Promise<void>;
   /**
    * Stops mysqld permanently: gracefully if it is fenced and no commit is waiting, and otherwise with
    * SIGKILL. `limitMs` defaults to the rest of the pod's shutdown time.
    */
   stop(options: { readonly clean: boolean; readonly limitMs?: number }): Promise<void>;
-  /**
-   * Returns the long transactions and locks that a switchover would interrupt, if any.
-   * @throws Error if mysqld does not respond
-   */
+  /** Includes locks that a switchover would interrupt. @throws Error if mysqld does not respond */
   findLongTransactions(): Promise<LongTransactionSummary | undefined>;
   /** A snapshot for status pages; never for decisions of the core. */
   snapshot(): MysqldSnapshot;
 }
 
 /** Everything that the agent needs from a member's mysqld, in any topology. */
-export type MemberMysqld = DynamicOptionsControl &
-  MemberSettingsControl &
+export type MemberMysqld = MemberSettingsControl &
   DeclaredAccountsPort &
-  AuthCacheWarmerPort &
-  DataVerificationPort &
-  DiskTestPort &
   MysqldDiagnosticsPort &
   SiteSwitchoverPort &
   UpgradeChecker &

@@ -12,24 +12,13 @@ const A = "aaaaaaaa-0000-4000-8000-000000000001";
 /** Returns a function that feeds in one observation. `received` and `executed` are the last GTID numbers. */
 function createLagTracker() {
   let lag: ReplicationLagState = UNKNOWN_REPLICATION_LAG;
-  return (
-    at: number,
-    received: number,
-    executed: number,
-    more: Partial<ReplicationLagObservation> = {},
-  ): ReplicationLagState => {
+  return (at: number, received: number, executed: number, more: Partial<ReplicationLagObservation> = {}) => {
     const sets = {
       received: parseGtidSet(`${A}:1-${received}`),
       executed: parseGtidSet(`${A}:1-${executed}`),
     };
-    lag = updateReplicationLag(lag, {
-      at,
-      connected: true,
-      writable: false,
-      behindSeconds: 0,
-      ...sets,
-      ...more,
-    });
+    const replica = { connected: true, writable: false, behindSeconds: 0 };
+    lag = updateReplicationLag(lag, { at, ...replica, ...sets, ...more });
     return lag;
   };
 }

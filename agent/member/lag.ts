@@ -3,9 +3,7 @@ import { containsGtidSet, type GtidSet } from "../../api/mysql/gtid";
 
 /** Within this time of connecting, a receiver has fetched at least part of its backlog. */
 const BACKLOG_VISIBLE_AFTER_MS = 2_000;
-/**
- * A replica with no more lag than this has caught up: while clients write there is always something to apply.
- */
+/** This is not zero, because while clients write there is always something to apply. */
 const CAUGHT_UP_MS = 1_000;
 /**
  * Lag below `lagMs` that remains after `afterMs` is caused by the load, and lasts as long as the load does.

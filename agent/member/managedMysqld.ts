@@ -43,7 +43,7 @@ import { watchRemoteRootSessions } from "../accounts/system/rootAccess";
 import { startSystemAccountSync } from "../accounts/system/systemAccounts";
 import type { LeadershipEpoch } from "../topology/member";
 import { DeclaredAccountsReconciler } from "../accounts/users/reconciler";
-import { startAuthCacheWarmer, type AuthCacheWarmerPort } from "../accounts/users/logins/authCacheWarmer";
+import { AuthCacheWarmer } from "../accounts/users/logins/authCacheWarmer";
 import type { MemberMysqld, SiteIntent, SqlBatchRunner } from "./control";
 import { SUPERVISOR_COMMAND } from "../supervisor/protocol";
 
@@ -61,7 +61,7 @@ export abstract class ManagedMysqld implements MemberMysqld {
   private readonly disconnectRemoteRoot: () => Promise<void>;
   private readonly accounts: DeclaredAccountsReconciler;
   private readonly diskProbe: DiskProbe;
-  readonly addPasswords: AuthCacheWarmerPort["addPasswords"];
+  readonly addPasswords: AuthCacheWarmer["addPasswords"];
   readonly verificationSession: SqlBatchRunner = this.createBatchRunner("verify");
   readonly diagnosticsSession: SqlBatchRunner = this.createBatchRunner("about");
   readonly persistentSession: SqlBatchRunner = this.createBatchRunner("observe");
@@ -73,10 +73,7 @@ export abstract class ManagedMysqld implements MemberMysqld {
   protected abstract openTerm(): LeadershipEpoch | undefined;
   protected abstract getLastObservation(): MysqldSnapshot;
   /** Runs work that must not interleave with the topology's own statements. Errors are logged. */
-  protected abstract runSerialised(
-    failureMessage: string,
-    work: (session: MysqlSession) => Promise<void>,
-  ): void;
+  protected abstract runSerialised(failure: string, work: (session: MysqlSession) => Promise<void>): void;
   /** Resolves when nothing is running that could relax mysqld's durability again. */
   protected abstract beforeStop(): Promise<void>;
 
@@ -108,11 +105,12 @@ export abstract class ManagedMysqld implements MemberMysqld {
     this.disconnectRemoteRoot = watchRemoteRootSessions(this.server);
     this.accounts = new DeclaredAccountsReconciler(this.server, writesTerm);
     const isResponsive = (): boolean => this.getLastObservation().version !== undefined;
-    this.addPasswords = startAuthCacheWarmer(this.server, isResponsive);
+    const warmer = new AuthCacheWarmer(this.server, isResponsive);
+    this.addPasswords = (passwords) => warmer.addPasswords(passwords);
     watchMysqldCertificates(this.server, isResponsive);
     this.scheduler = new EventSchedulerManager(this.server);
-    this.optionManager = new DynamicOptionManager(this.server, (failureMessage, work) =>
-      this.runSerialised(failureMessage, work),
+    this.optionManager = new DynamicOptionManager(this.server, (failure, work) =>
+      this.runSerialised(failure, work),
     );
     limitTemporaryFiles(this.server);
     this.memory = watchMysqldMemory(this.server);
@@ -145,13 +143,8 @@ export abstract class ManagedMysqld implements MemberMysqld {
     await this.server.supervisor.request({ do: "arm", armed });
   }
 
-  async stop({
-    clean,
-    limitMs = this.getShutdownRemainingMs(),
-  }: {
-    clean: boolean;
-    limitMs?: number;
-  }): Promise<void> {
+  async stop(options: { clean: boolean; limitMs?: number }): Promise<void> {
+    const { clean, limitMs = this.getShutdownRemainingMs() } = options;
     await stopMysqld(this.server, {
       clean,
       limitMs,
@@ -268,10 +261,7 @@ export abstract class ManagedMysqld implements MemberMysqld {
     return Promise.resolve();
   }
 
-  /**
-   * Call this when the member has opened as primary. `afterMs` delays background work so that clients go
-   * first.
-   */
+  /** `afterMs` delays background work so that clients go first. */
   protected onPrimaryOpened(afterMs = 0): void {
     this.site.onBecamePrimary();
     if (this.site.blocksWrites) return;

@@ -80,7 +80,6 @@ interface Host {
 export interface ManagedMysqldOptions {
   readonly memberId: MemberId;
   readonly paths: MysqlPaths;
-  /** The mysqld executable and its leading arguments. */
   readonly command: readonly string[];
   readonly serverId: number;
   readonly port: number;
@@ -114,10 +113,7 @@ export interface ManagedMysqldOptions {
   secrets(): Promise<AccountSecrets>;
   /** Undefined if the data is not encrypted. */
   readonly encryption?: MemberEncryptionConfig & { readonly binlog: boolean };
-  /**
-   * Whether all other agents read scrypt digests (accountDigests.ts). Undefined if there are no other
-   * members.
-   */
+  /** See accountDigests.ts. Undefined if there are no other members. */
   peersSupportScrypt?(): Promise<boolean>;
   /** Every UUID under which this cluster's members, past and present, have committed transactions. */
   readonly clusterUuids?: () => readonly string[];
@@ -153,7 +149,6 @@ export interface MysqldLimits {
   readonly monitorIntervalMs: number;
   /** Commits that wait this long without progress trigger a nudge (nudge.ts). */
   readonly nudgeAfterMs: number;
-  /** How often a writable primary writes a probe row. */
   readonly probeIntervalMs: number;
   /** If commits or the probe wait this long, the primary is reported as `stalled` and steps down. */
   readonly stallTimeoutMs: number;

@@ -57,10 +57,7 @@ export class MysqldServer {
   readonly corruption: CorruptionMonitor;
   readonly auditExclusions = new AuditExcludedLogins();
   readonly loginHold = new SwitchoverLoginHold(() => this.session("open"));
-  /**
-   * The number of acknowledgements that commits wait for, or -1 if this agent has not armed the current
-   * mysqld.
-   */
+  /** -1 if this agent has not armed the current mysqld. */
   requiredAcks = -1;
   /**
    * Other members are joining this member's group. A commit waits for them, so they must be able to log in.
@@ -83,7 +80,6 @@ export class MysqldServer {
   receiverPassword: string | undefined;
   /** The replication password that was added on this mysqld only (systemAccounts.ts). */
   localReplicationPassword: string | undefined;
-  /** The agent has logged in to the current mysqld. */
   hasAgentLoggedIn = false;
   /** This agent has run every startup step on the current mysqld (startupSteps.ts). */
   isStartupComplete = false;
@@ -108,12 +104,8 @@ export class MysqldServer {
   openedReadOnly = false;
   /** This cluster's id, followed by the ids that it had before recoveries (agent/replicaCluster). */
   clusterIds: readonly string[] = [];
-  /** The remote cluster that this one replicates from, if any. */
   sourceCluster: SourceClusterIntent | undefined;
-  /**
-   * The latest notice that the remote cluster was promoted by force. The site rows decide whether it still
-   * applies.
-   */
+  /** The latest notice of a forced remote promotion. The site rows decide whether it still applies. */
   demotionNotice: DemotionNotice | undefined;
   /** Site rows older than this epoch do not make this cluster the writer. Infinity if its role is unknown. */
   minimumWriterEpoch = 0;
@@ -141,9 +133,7 @@ export class MysqldServer {
   certificates: Readonly<Partial<Record<"mysqld" | "entrance", string>>> = {};
   /** When the server certificate expires, in Unix milliseconds. Undefined until one has been loaded. */
   certificateExpiresAt: number | undefined;
-  /** The member that the receiver was last pointed to. */
   source: MemberId | undefined;
-  /** The configured replication delay of a delayed read replica. */
   delayMs = 0;
   cloneProgress: CloneProgress | undefined;
   /** The number of clones that were aborted for lack of progress since one last succeeded. */
@@ -442,9 +432,7 @@ export function redactMysqlError(error: unknown): string {
   return text.replace(/(entry|value:?) '.*'(?= for (key|column))/gs, "$1").replace(/(value:?) '.*'/gs, "$1");
 }
 
-/**
- * Whether the receiver stopped because the source has purged binary logs that it needs. Only a clone helps.
- */
+/** True if the receiver stopped because it needs those logs. Only a clone helps. */
 export function hasSourcePurgedBinlogs(status: SqlRow | undefined): boolean {
   return (
     status?.["Replica_IO_Running"] === "No" &&

@@ -133,7 +133,6 @@ export function buildExcludeAddressSql(
 }
 export const buildMemberExclusionsQuery = (username: string, member: string): string =>
   `SELECT host host FROM information_schema.user_attributes WHERE user = ${quoteString(username)} AND attribute->>'$.comment' = ${quoteString(member)}`;
-/** Selects the excluded addresses of all members. */
 export const buildExcludedAddressesQuery = (username: string): string =>
   `SELECT host host FROM mysql.user WHERE user = ${quoteString(username)} AND host <> '%' AND account_locked = 'Y'`;
 export const buildReadmitAddressSql = (username: string, address: string): string =>
@@ -269,10 +268,7 @@ export const buildAdministratorGrantsSql = (quotedAccount: string): string[] => 
   `GRANT ${ROOT_DYNAMIC_PRIVILEGES} ON *.* TO ${quotedAccount} WITH GRANT OPTION`,
 ];
 
-/**
- * Creates the application's database and account. In a grant, a database name is a pattern unless
- * `partial_revokes` is on.
- */
+/** In a grant, a database name is a pattern unless `partial_revokes` is on. */
 export function buildAppAccountSql(
   app: MysqlCredentials & { readonly database: string },
   { partialRevokes = false } = {},
@@ -316,17 +312,9 @@ export function buildDualPasswordClauses(password: string): {
  * always omitted.
  */
 export function buildSetGlobalSql(config: DynamicOptionValues): string[] {
+  const normalise = (name: string): string => name.toLowerCase().replaceAll("-", "_");
   return Object.entries(config)
-    .map(
-      ([name, value]) =>
-        [
-          name
-            .toLowerCase()
-            .replaceAll("-", "_")
-            .replace(/^loose_/, ""),
-          value,
-        ] as const,
-    )
+    .map(([name, value]) => [normalise(name).replace(/^loose_/, ""), value] as const)
     .filter(([name]) => /^[a-z][a-z0-9_.]*$/.test(name) && !isReservedOption(name))
     .map(([name, value]) => `SET GLOBAL ${name}=${formatOptionValue(value)}`);
 }

@@ -23,7 +23,6 @@ export interface SiteChannelState {
   readonly failedGtid?: string;
   /** Transactions that the source is known to have and that are not executed here (progress.ts). */
   readonly missingGtids?: GtidSet;
-  /** The source has purged binary logs that this cluster needs. */
   readonly isSourcePurged?: true;
   /** Retrieved_Gtid_Set at this poll. */
   readonly retrievedGtids: GtidSet;
@@ -32,7 +31,6 @@ export interface SiteChannelState {
    */
   readonly awaitedGtids?: GtidSet;
   readonly behindSince?: number;
-  /** The number of received transactions that the running applier has yet to apply. */
   readonly backlog: number;
   readonly executedGtids: GtidSet;
   readonly delayMs: number;

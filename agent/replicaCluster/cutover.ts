@@ -77,7 +77,6 @@ const CATCH_UP = { limitMs: 3_000, pollMs: 25 };
 
 export interface CutoverDependencies {
   readSource(): Promise<ExternalServerState>;
-  /** Returns how many of these GTIDs have not been executed here. */
   countMissing(gtids: string): Promise<number>;
   /** Queues the promotion, which runs only if `isRequested` is still true by then. */
   promote(isRequested: () => boolean, ignoresBacklog: boolean): Promise<void>;

@@ -74,9 +74,8 @@ export class SiteFailback {
     if (this.canReplicate || writer === undefined || performance.now() < this.retryAt)
       return this.canReplicate;
     try {
-      const executed = parseGtidSet(
-        stripGtidWhitespace((await session.row(SELECT_GTID_SETS_SQL, QUERY_TIMEOUT_MS))["executed"]),
-      );
+      const sets = await session.row(SELECT_GTID_SETS_SQL, QUERY_TIMEOUT_MS);
+      const executed = parseGtidSet(stripGtidWhitespace(sets["executed"]));
       const purged = subtractGtidSet(parseGtidSet(writer.purged), executed);
       if (!containsGtidSet(parseGtidSet(writer.base), purged))
         throw new RollbackImpossibleError(
@@ -114,10 +113,8 @@ export class SiteFailback {
       throw new RollbackImpossibleError(
         `only this cluster has ${describeTransactions(gtids)}, and its binary logs are missing ${found.missingCount} of them`,
       );
-    const [accounts, cascadingForeignKeys] = [
-      await readAgentUsernames(server),
-      await session.query(SELECT_FOREIGN_KEY_RULES_SQL, QUERY_TIMEOUT_MS),
-    ];
+    const accounts = await readAgentUsernames(server);
+    const cascadingForeignKeys = await session.query(SELECT_FOREIGN_KEY_RULES_SQL, QUERY_TIMEOUT_MS);
     const extra = await buildRollbackPlan(found.ranges, { keys, accounts, cascadingForeignKeys });
     const changing = subtractGtidSet(gtids, extra.noOpGtids);
     const description = changing.size === 0 ? undefined : await this.saveTransactions(changing);
@@ -166,12 +163,8 @@ export class SiteFailback {
         incompleteReason: `the binary logs are missing ${formatCount(missingCount, "transaction")}`,
       }),
     };
-    const destination = {
-      directory,
-      serverUuid: await readSavedServerUuid(datadir),
-      discardedAt: new Date(),
-      keys,
-    };
+    const serverUuid = await readSavedServerUuid(datadir);
+    const destination = { directory, serverUuid, discardedAt: new Date(), keys };
     const saved = await saveDiscardedTransactions(discard, destination);
     const description = `${describeTransactions(gtids)} on ${getInstanceName(options.memberId)}, ${saved.kept}`;
     if (!isDiscardFullySaved(saved))

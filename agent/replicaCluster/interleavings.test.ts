@@ -82,10 +82,7 @@ function listTransitionsAt(state: ModelState, id: Id): ModelState[] {
 
 const serialiseState = (state: ModelState): string => JSON.stringify(state);
 
-function exploreStates(): Map<
-  string,
-  { readonly state: ModelState; readonly nextStates: readonly string[] }
-> {
+function exploreStates() {
   const all = new Map<string, { state: ModelState; nextStates: string[] }>();
   const left = [INITIAL_STATE];
   for (let state = left.pop(); state; state = left.pop()) {
@@ -99,28 +96,26 @@ function exploreStates(): Map<
 
 describe("in every interleaving of a switchover between two clusters", () => {
   const all = exploreStates();
-  const modelStates = [...all.values()].map(({ state }) => state);
+  const states = [...all.values()].map(({ state }) => state);
 
   test("the model reaches more than 300 states", () => {
     expect(all.size).toBeGreaterThan(300);
   });
 
   test("at most one cluster accepts writes", () => {
-    expect(modelStates.filter(({ a, b }) => a.phase.kind === "writes" && b.phase.kind === "writes")).toEqual(
-      [],
-    );
+    expect(states.filter(({ a, b }) => a.phase.kind === "writes" && b.phase.kind === "writes")).toEqual([]);
   });
 
   test("the clusters' histories never diverge", () => {
     const isPrefix = (one: readonly Entry[], of: readonly Entry[]): boolean =>
       JSON.stringify(of.slice(0, one.length)) === JSON.stringify(one);
-    expect(modelStates.filter(({ a, b }) => !isPrefix(a.log, b.log) && !isPrefix(b.log, a.log))).toEqual([]);
+    expect(states.filter(({ a, b }) => !isPrefix(a.log, b.log) && !isPrefix(b.log, a.log))).toEqual([]);
   });
 
   test("the writable cluster has every committed write", () => {
     const lacks = (site: Site, other: Site): boolean =>
       site.phase.kind === "writes" && site.log.length < other.log.length;
-    expect(modelStates.filter(({ a, b }) => lacks(a, b) || lacks(b, a))).toEqual([]);
+    expect(states.filter(({ a, b }) => lacks(a, b) || lacks(b, a))).toEqual([]);
   });
 
   test("a state with a writable cluster remains reachable", () => {
@@ -131,7 +126,7 @@ describe("in every interleaving of a switchover between two clusters", () => {
     );
     for (let size = 0; size < ends.size;) {
       size = ends.size;
-      for (const [key, { nextStates: after }] of all) if (after.some((next) => ends.has(next))) ends.add(key);
+      for (const [key, { nextStates }] of all) if (nextStates.some((next) => ends.has(next))) ends.add(key);
     }
     expect(all.size - ends.size).toBe(0);
   });

@@ -24,7 +24,6 @@ import { parseSiteRow } from "./sql";
 import { findLatestSiteRowByKind, findLatestSiteRow, type WriterHistoryRow } from "./writer";
 
 const QUERY_TIMEOUT_MS = 10_000;
-/** How often the writable cluster polls the remote one. */
 const POLL_INTERVAL_MS = 2_000;
 
 const CREATE_REQUEST_TABLE_SQL =
@@ -133,10 +132,8 @@ export class RemoteClusterMonitor {
   async requestPromotion(session: MysqlSession, epoch: number, forMs: number): Promise<void> {
     const until = `NOW(3) + INTERVAL ${forMs * 1_000} MICROSECOND`;
     const rows = this.server.clusterIds.map((id) => `(${quoteString(id)}, ${epoch}, ${until})`).join(", ");
-    await session.batch(
-      [CREATE_REQUEST_TABLE_SQL, `REPLACE INTO porpoise.ask VALUES ${rows}`],
-      QUERY_TIMEOUT_MS,
-    );
+    const replace = `REPLACE INTO porpoise.ask VALUES ${rows}`;
+    await session.batch([CREATE_REQUEST_TABLE_SQL, replace], QUERY_TIMEOUT_MS);
     this.promotionRequestedUntil = performance.now() + forMs;
   }
 }

@@ -65,7 +65,6 @@ const ER_DUP_ENTRY = 1062;
 export interface SiteRoleHooks {
   /** Returns the term in which this member is the active leader, if it is. */
   openTerm(): LeadershipEpoch | undefined;
-  /** Called when clients gain or lose the ability to write. */
   onWritableChange(writes: boolean): void;
   /** Lets the topology prepare before the cluster starts or stops accepting writes. */
   beforeWritableChange(session: MysqlSession, writes: boolean): Promise<void>;
@@ -102,7 +101,6 @@ export class SiteRoleManager {
     setInterval(() => this.tick(), POLL_INTERVAL_MS).unref();
   }
 
-  /** True if the cluster's role prevents clients from writing. */
   get blocksWrites(): boolean {
     return this.phase !== undefined && this.phase.kind !== SITE_PHASE.writer;
   }
@@ -114,11 +112,8 @@ export class SiteRoleManager {
     const problem = this.failback?.blocker ?? this.problem;
     const remoteStatus = server.sourceCluster?.isFar === true ? this.remoteCluster.remoteStatus : undefined;
     const clock = { now: performance.now(), wallClockMs: Date.now() };
-    return buildSiteStatus(
-      { phase, rows, channel, commitTimes, problem, archive, remoteStatus },
-      server,
-      clock,
-    );
+    const input = { phase, rows, channel, commitTimes, problem, archive, remoteStatus };
+    return buildSiteStatus(input, server, clock);
   }
 
   /** Records that the other cluster was promoted by force, and blocks writes immediately. */
@@ -132,10 +127,7 @@ export class SiteRoleManager {
     return deriveSitePhase(this.rows, this.server.clusterIds, this.server);
   }
 
-  /**
-   * Called when this member has become the active leader. actions/open.ts has already decided whether clients
-   * may write.
-   */
+  /** actions/open.ts has already decided whether clients may write. */
   onBecamePrimary(): void {
     const { siteRows: rows } = this.server;
     this.reset();
@@ -227,10 +219,8 @@ export class SiteRoleManager {
         this.isPolling = false;
         // Poll quickly: nothing signals the arrival of the row that promotes this cluster, and clients are
         // waiting to write.
-        if (
-          this.phase?.kind === SITE_PHASE.replica &&
-          performance.now() < this.remoteCluster.promotionRequestedUntil
-        )
+        const isRequested = performance.now() < this.remoteCluster.promotionRequestedUntil;
+        if (this.phase?.kind === SITE_PHASE.replica && isRequested)
           setTimeout(() => this.tick(), PROMOTION_POLL_INTERVAL_MS).unref();
       });
   }
@@ -399,10 +389,8 @@ export class SiteRoleManager {
       session: () => this.session,
       removeChannel: () => channelManager.removeChannel(),
       readChannel: async () => {
-        if (
-          this.phase?.kind !== SITE_PHASE.replica ||
-          this.server.sourceCluster?.clusterId !== EXTERNAL_SERVER_ID
-        )
+        const isExternal = this.server.sourceCluster?.clusterId === EXTERNAL_SERVER_ID;
+        if (this.phase?.kind !== SITE_PHASE.replica || !isExternal)
           throw new SiteCommandRejectedError("the cluster does not replicate from an external server");
         const channel = await channelManager.refresh();
         this.assertLeader();
@@ -419,18 +407,13 @@ export class SiteRoleManager {
     return injectEmptyTransactions(this.session, parseGtidSet(gtids), forMs);
   }
 
-  /**
-   * Records that a new cluster is a replica. From then on, only a row that names it as the writer makes it
-   * writable.
-   */
+  /** Once a new cluster is recorded as a replica, only a row naming it as the writer makes it writable. */
   private async recordInitialRole(): Promise<void> {
     const [former = ""] = this.server.clusterIds;
     const { clusterId: writer } = this.server.sourceCluster ?? {};
     if (writer === undefined) return;
-    await this.session.batch(
-      [CREATE_SITE_TABLE_SQL, buildInsertSiteRowSql({ epoch: 0, writer, former })],
-      QUERY_TIMEOUT_MS,
-    );
+    const insert = buildInsertSiteRowSql({ epoch: 0, writer, former });
+    await this.session.batch([CREATE_SITE_TABLE_SQL, insert], QUERY_TIMEOUT_MS);
     this.rows = await readSiteWriterRows(this.session, QUERY_TIMEOUT_MS);
   }
 
@@ -468,10 +451,8 @@ export class SiteRoleManager {
     await hooks.beforeWritableChange(session, true);
     this.assertLeader();
     // A `blockWrites` that failed partway has left offline_mode on.
-    await session.batch(
-      [buildSetReadOnlySql(server.isReadOnly), "SET GLOBAL offline_mode=OFF"],
-      QUERY_TIMEOUT_MS,
-    );
+    const statements = [buildSetReadOnlySql(server.isReadOnly), "SET GLOBAL offline_mode=OFF"];
+    await session.batch(statements, QUERY_TIMEOUT_MS);
     this.phase = { kind: SITE_PHASE.writer };
     server.options.log("this cluster is now the writable cluster", {});
     hooks.onWritableChange(true);

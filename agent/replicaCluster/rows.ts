@@ -48,7 +48,6 @@ export const isNewReplicaCluster = (
   rows: readonly WriterHistoryRow[],
 ): boolean => sourceCluster?.begins === true && findLatestSiteRow(rows, clusterIds) === undefined;
 
-/** True if a new leader must keep clients from writing. */
 export const isReadOnlyBySiteRole = (context: SiteContext, rows: readonly WriterHistoryRow[]): boolean =>
   isNewReplicaCluster(context, rows) ||
   deriveSitePhase(rows, context.clusterIds, context).kind !== SITE_PHASE.writer;

@@ -13,28 +13,23 @@ const begun: WriterHistoryRow = { epoch: 0, writer: "a", former: "b" };
 const given: WriterHistoryRow = { epoch: 1, writer: "b", former: "a" };
 const back: WriterHistoryRow = { epoch: 2, writer: "a", former: "b" };
 
-const cases: { name: string; rows: WriterHistoryRow[]; writers: string[]; nonWriters: string[] }[] = [
-  { name: "without any rows", rows: [], writers: ["a", "b"], nonWriters: [] },
-  { name: "after a replica cluster is created", rows: [begun], writers: ["a"], nonWriters: ["b"] },
-  { name: "after a switchover", rows: [begun, given], writers: ["b"], nonWriters: ["a"] },
-  { name: "after a failback", rows: [back, begun, given], writers: ["a"], nonWriters: ["b"] },
-  {
-    name: "after a restore from either cluster's backup",
-    rows: [begun, given],
-    writers: ["c"],
-    nonWriters: [],
-  },
+const cases: { name: string; rows: WriterHistoryRow[]; writers: string[]; others: string[] }[] = [
+  { name: "without any rows", rows: [], writers: ["a", "b"], others: [] },
+  { name: "after a replica cluster is created", rows: [begun], writers: ["a"], others: ["b"] },
+  { name: "after a switchover", rows: [begun, given], writers: ["b"], others: ["a"] },
+  { name: "after a failback", rows: [back, begun, given], writers: ["a"], others: ["b"] },
+  { name: "after a restore from either cluster's backup", rows: [begun, given], writers: ["c"], others: [] },
   {
     name: "after a switchover to a third cluster",
     rows: [begun, given, { epoch: 2, writer: "c", former: "b" }],
     writers: ["c"],
-    nonWriters: ["a", "b"],
+    others: ["a", "b"],
   },
 ];
 
-test.each(cases)("identifies the writable cluster $name", ({ rows, writers, nonWriters }) => {
+test.each(cases)("identifies the writable cluster $name", ({ rows, writers, others }) => {
   for (const id of writers) expect(isWriterCluster(rows, [id])).toBe(true);
-  for (const id of nonWriters) expect(isWriterCluster(rows, [id])).toBe(false);
+  for (const id of others) expect(isWriterCluster(rows, [id])).toBe(false);
 });
 
 test("a cluster keeps its role after a recovery gives it a new ID", () => {

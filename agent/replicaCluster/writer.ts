@@ -43,9 +43,7 @@ export function findReplacementWriterCluster(
   return latest && latest.epoch > own.epoch && latest.writer !== own.writer ? latest.writer : undefined;
 }
 
-/**
- * Builds the row that makes `to` the writer. Epochs always increase, whichever cluster wrote the last row.
- */
+/** Makes `to` the writer. Epochs always increase, whichever cluster wrote the last row. */
 export const buildSiteSwitchoverRow = (
   rows: readonly WriterHistoryRow[],
   from: string,
@@ -87,10 +85,7 @@ export const pickLatestDemotion = (
   b: DemotionNotice | undefined,
 ): DemotionNotice | undefined => (a === undefined || (b !== undefined && b.epoch > a.epoch) ? b : a);
 
-/**
- * Returns the row that promotes this cluster in `epoch`, or a message that explains why it cannot be
- * promoted.
- */
+/** Returns a message instead of a row if this cluster cannot be promoted in `epoch`. */
 export function buildForcedPromotionRow(
   rows: readonly WriterHistoryRow[],
   ids: readonly string[],

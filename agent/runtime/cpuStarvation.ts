@@ -1,7 +1,6 @@
 /** Detects that the event loop spends much of its time waiting for a CPU. */
 
 const SAMPLE_MS = 1_000;
-/** The share of a sample that the event loop must have spent waiting. */
 const STARVED_FRACTION = 0.25;
 const HOLD_MS = 10_000;
 

@@ -61,10 +61,7 @@ export function watchHostStats(directory: string, intervalMs = 10_000): HostStat
   return { disk: () => disk, supervisorRssBytes: () => supervisor, close: () => clearInterval(timer) };
 }
 
-/**
- * Returns a process's resident memory without shared and file-mapped pages, or undefined if the process has
- * exited.
- */
+/** Resident memory without shared and file-mapped pages, or undefined if the process has exited. */
 export function readPrivateMemoryBytes(pid: number): number | undefined {
   try {
     const [, resident, shared] = readFileSync(`/proc/${pid}/statm`, "utf8").split(" ").map(Number);

@@ -33,7 +33,6 @@ export interface HttpsClientOptions {
   readonly resetOnFailure: boolean;
 }
 
-/** How often a request is retried when a reused connection turns out to be closed. */
 const MAX_STALE_RETRIES = 3;
 
 export function createHttpsClient({

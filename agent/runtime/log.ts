@@ -60,5 +60,4 @@ export function createAgentLogger(options: {
   return log;
 }
 
-/** A logger for tests that discards everything. */
 export const silentLog: AgentLogger = { debug() {}, info() {}, warn() {}, error() {} };

@@ -1,9 +1,4 @@
-/** Timeouts for promises. */
-
-/**
- * Resolves with the result of `work`, or rejects with `createError()` after `limitMs`. The work is not
- * cancelled.
- */
+/** Rejects with `createError()` after `limitMs`. The work is not cancelled. */
 export async function withTimeout<T>(
   work: Promise<T>,
   limitMs: number,

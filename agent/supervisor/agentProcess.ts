@@ -42,7 +42,6 @@ export class AgentChildProcess {
     return this.child !== undefined;
   }
 
-  /** Why the last bundle that was sent is not in use. */
   get rejectionReason(): string | undefined {
     return this.bundles?.rejectionReason;
   }

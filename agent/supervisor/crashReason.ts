@@ -10,7 +10,6 @@ export interface MysqldCrashReport {
   readonly at: string;
   /** How mysqld exited, as text that follows the word "mysqld". */
   readonly how: string;
-  /** The errors that mysqld logged shortly before it exited. */
   readonly errors: readonly string[];
 }
 

@@ -7,13 +7,11 @@ import { BackgroundJsonWriter } from "./savedFile";
 
 export interface PodLogSettings {
   readonly json: boolean;
-  /** MySQL's error log is not printed. */
   readonly errorsOff: boolean;
 }
 
 export const DEFAULT_POD_LOG_SETTINGS: PodLogSettings = { json: false, errorsOff: false };
 
-/** The labels that every JSON line carries. */
 export interface PodLogLabels {
   readonly cluster?: string;
   readonly instance?: string;

@@ -36,10 +36,8 @@ const crashRecorder = new MysqldCrashRecorder(`${data}/agent/last-end.json`);
 
 const log = createPodLogPrinter(logFormatter, "supervisor", process.stderr);
 
-/** How long the supervisor waits for killed processes after the shutdown deadline. */
 const FORCED_EXIT_DELAY_MS = 5_000;
 
-/** How long the supervisor waits for the record of mysqld's exit to be written. */
 const WRITE_TIMEOUT_MS = 1_000;
 
 class Supervisor {
@@ -131,14 +129,8 @@ class Supervisor {
     const refusedBundle = this.agent.rejectionReason;
     const rssBytes = process.memoryUsage.rss();
     const { lastCrash: lastEnd } = crashRecorder;
-    return {
-      ...this.mysqld.state,
-      shuttingDown,
-      rssBytes,
-      refusedBundle,
-      lastEnd,
-      output: logFormatter.current,
-    };
+    const output = logFormatter.current;
+    return { ...this.mysqld.state, shuttingDown, rssBytes, refusedBundle, lastEnd, output };
   }
 
   private shutdown(): void {

@@ -21,7 +21,6 @@ export const SUPERVISOR_COMMAND = {
 
 export interface StartMysqldRequest {
   readonly do: "start";
-  /** Whether mysqld runs as the server or only initialises a data directory. */
   readonly kind: MysqldRunKind;
   readonly command: string;
   readonly args: readonly string[];

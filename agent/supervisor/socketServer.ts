@@ -9,7 +9,6 @@ export class SupervisorSocketServer {
 
   constructor(
     path: string,
-    /** `isCurrent` returns whether the sender is still the connected agent. */
     private readonly onMessage: (message: MessageToSupervisor, isCurrent: () => boolean) => void,
     private readonly onConnect: () => void,
   ) {
@@ -18,7 +17,6 @@ export class SupervisorSocketServer {
     this.server.listen(path);
   }
 
-  /** Calls back when an agent can connect. */
   onListening(callback: () => void): void {
     this.server.once("listening", callback);
   }

@@ -17,39 +17,21 @@ const found = (user: string, isManaged: boolean, isLocked = false) => ({
 });
 
 test.each([
-  { name: "the account does not exist", accounts: [], accountState: "free", obsoleteUsers: [] },
-  {
-    name: "the managed account exists",
-    accounts: [found("root", true)],
-    accountState: "managed",
-    obsoleteUsers: [],
-  },
-  {
-    name: "the managed account is locked",
-    accounts: [found("root", true, true)],
-    accountState: "locked",
-    obsoleteUsers: [],
-  },
-  {
-    name: "an unmanaged account exists",
-    accounts: [found("root", false)],
-    accountState: "taken",
-    obsoleteUsers: [],
-  },
+  { name: "the account does not exist", accounts: [], state: "free" },
+  { name: "the managed account exists", accounts: [found("root", true)], state: "managed" },
+  { name: "the managed account is locked", accounts: [found("root", true, true)], state: "locked" },
+  { name: "an unmanaged account exists", accounts: [found("root", false)], state: "taken" },
   {
     name: "the Secret names another root",
     accounts: [found("admin", true)],
-    accountState: "free",
-    obsoleteUsers: ["admin"],
+    state: "free",
+    obsolete: ["admin"],
   },
-])(
-  "with remote root access, the name is $accountState when $name",
-  ({ accounts, accountState, obsoleteUsers }) => {
-    const decided = decideRemoteRoot(root, accounts);
-    expect(decided.accountState).toBe(accountState);
-    expect(decided.obsoleteAccounts.map(({ user }) => user)).toEqual(obsoleteUsers);
-  },
-);
+])("with remote root access, the name is $state when $name", ({ accounts, state, obsolete = [] }) => {
+  const decided = decideRemoteRoot(root, accounts);
+  expect(decided.accountState).toBe(state);
+  expect(decided.obsoleteAccounts.map(({ user }) => user)).toEqual(obsolete);
+});
 
 test("local root access removes managed accounts and keeps unmanaged ones", () => {
   const { obsoleteAccounts } = decideRemoteRoot(undefined, [found("root", true), found("admin", false)]);

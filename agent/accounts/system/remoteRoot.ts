@@ -42,12 +42,8 @@ export const parseRootAccountRows = (rows: readonly SqlRow[]): ExistingRootAccou
   }));
 
 export interface RemoteRootDecision {
-  /** Managed accounts that are no longer needed. */
   readonly obsoleteAccounts: readonly ExistingRootAccount[];
-  /**
-   * The state of the desired name and host: unused, managed, managed but locked, or used by an unmanaged
-   * account.
-   */
+  /** "free" is unused, "locked" is managed but locked, and "taken" is used by an unmanaged account. */
   readonly accountState: "free" | "managed" | "locked" | "taken";
 }
 
@@ -84,10 +80,7 @@ export function buildRemoteRootStatements(
   ];
 }
 
-/**
- * Checks whether the account is the definer of a view, routine, trigger or event, which would fail without
- * it.
- */
+/** A view, routine, trigger or event would fail without its definer. */
 export function buildIsDefinerSql({ user, host }: ExistingRootAccount): string {
   const definer = quoteString(`${user}@${host}`);
   return ["views", "routines", "triggers", "events"]
@@ -101,7 +94,6 @@ export const buildDropOrLockAccountSql = ({ user, host }: ExistingRootAccount, i
     ? `ALTER USER ${quoteAccount(user, host)} ACCOUNT LOCK`
     : `DROP USER IF EXISTS ${quoteAccount(user, host)}`;
 
-/** Selects the hosts of the other unlocked accounts with this user name. */
 export const buildSelectAccountHostsSql = (user: string): string =>
   `SELECT host host FROM mysql.user WHERE user = ${quoteString(user)} AND account_locked = 'N' AND NOT (${IS_REMOTE_ROOT_SQL})`;
 

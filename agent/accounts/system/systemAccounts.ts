@@ -97,10 +97,7 @@ export function startSystemAccountSync(
       const term = openTerm();
       if (term === undefined) return undefined;
       if (term !== opened.term) opened = { term, at: performance.now() };
-      const accounts = listSystemAccounts(await secrets(), rootHosts).map(({ name, content }) => [
-        name,
-        content,
-      ]);
+      const accounts = listSystemAccounts(await secrets(), rootHosts).map((one) => [one.name, one.content]);
       // An option may require other grants.
       const wanted = JSON.stringify([accounts, await server.userConfig(), server.allowsRemoteRoot]);
       return `${term} ${createHash("sha256").update(wanted).digest("hex")}`;
@@ -216,15 +213,10 @@ async function withoutReservedNames(
   secrets: AccountSecrets,
 ): Promise<{ readonly secrets: AccountSecrets; readonly reservedNames: readonly ReservedNameInSecret[] }> {
   const reservedNames: ReservedNameInSecret[] = [];
-  for (const one of findReservedNamesInSecrets(secrets))
-    if (
-      !mayKeepReservedName(
-        one,
-        secrets,
-        await session.query(buildReservedNameExistsQuery(one), QUERY_TIMEOUT_MS),
-      )
-    )
-      reservedNames.push(one);
+  for (const one of findReservedNamesInSecrets(secrets)) {
+    const rows = await session.query(buildReservedNameExistsQuery(one), QUERY_TIMEOUT_MS);
+    if (!mayKeepReservedName(one, secrets, rows)) reservedNames.push(one);
+  }
   return { secrets: omitSecretsWithReservedNames(secrets, reservedNames), reservedNames };
 }
 

@@ -3,6 +3,5 @@ export interface DeclaredStateChange {
   readonly sql: string;
   /** A description such as "INSERT on `shop`.* granted". */
   readonly description: string;
-  /** The user name, if the statement drops an account. */
   readonly droppedUser?: string;
 }

@@ -58,16 +58,11 @@ export function planAccountUpdate(
   owner: string,
 ): readonly DeclaredStateChange[] {
   const account = quoteAccount(desired.user, desired.host);
+  const hasOptions = hasSameOptions(desired, actual) && actual.owner === owner;
+  const sql = `ALTER USER ${account} ${buildOptionClauses(desired, owner)}`;
   return [
     ...planPasswordChanges(account, desired.hashes, actual.hashes),
-    ...(hasSameOptions(desired, actual) && actual.owner === owner
-      ? []
-      : [
-          {
-            sql: `ALTER USER ${account} ${buildOptionClauses(desired, owner)}`,
-            description: `account options of ${account} updated`,
-          },
-        ]),
+    ...(hasOptions ? [] : [{ sql, description: `account options of ${account} updated` }]),
     ...planSealedLogin(account, desired, actual),
     ...planGrants(account, desired, actual),
     ...planRevocations(account, desired, actual),
@@ -83,12 +78,8 @@ function planSealedLogin(
 ): DeclaredStateChange[] {
   if (sealedLogin === undefined || sealedLogin === actual.sealedLogin) return [];
   const attribute = quoteString(JSON.stringify({ [SEALED_LOGIN_ATTRIBUTE]: sealedLogin }));
-  return [
-    {
-      sql: `ALTER USER ${account} ATTRIBUTE ${attribute}`,
-      description: `login of ${account} stored for replica clusters`,
-    },
-  ];
+  const sql = `ALTER USER ${account} ATTRIBUTE ${attribute}`;
+  return [{ sql, description: `login of ${account} stored for replica clusters` }];
 }
 
 type AccountGrants = Pick<MysqlAccountState, "privileges" | "dynamicPrivileges" | "roles" | "defaultRoles">;
@@ -206,7 +197,6 @@ function findSurplusRoutineGrants(
     .map(({ scope, privileges }) => [scope, [...privileges]]);
 }
 
-/** Returns the privileges in `a` that are not in `b`, by scope. */
 function subtractPrivileges(a: PrivilegesByScope, b: PrivilegesByScope): [string, string[]][] {
   return [...a].flatMap(([scope, names]) => {
     const more = [...names].filter((name) => b.get(scope)?.has(name) !== true);
@@ -225,6 +215,7 @@ function planRoleChanges(
     desired.defaultRoles.size === actual.defaultRoles.size &&
     [...desired.defaultRoles].every((role) => actual.defaultRoles.has(role));
   const active = [...desired.defaultRoles].join(", ") || "NONE";
+  const sql = `ALTER USER ${account} DEFAULT ROLE ${active}`;
   return [
     ...missing.map((role) => ({
       sql: `GRANT ${role} TO ${account}`,
@@ -234,13 +225,6 @@ function planRoleChanges(
       sql: `REVOKE ${role} FROM ${account}`,
       description: `role ${role} revoked from ${account}`,
     })),
-    ...(isActive
-      ? []
-      : [
-          {
-            sql: `ALTER USER ${account} DEFAULT ROLE ${active}`,
-            description: `default roles of ${account} set`,
-          },
-        ]),
+    ...(isActive ? [] : [{ sql, description: `default roles of ${account} set` }]),
   ];
 }

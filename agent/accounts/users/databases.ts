@@ -24,7 +24,6 @@ export interface ExistingDatabase {
 
 export interface ExistingDatabases {
   readonly databases: ReadonlyMap<string, ExistingDatabase>;
-  /** Owners by database name. */
   readonly owners: ReadonlyMap<string, string>;
 }
 

@@ -9,15 +9,11 @@ import { type MysqlAccountState, type ExistingMysqlAccount } from "./mysqlAccoun
 import { normaliseAccountHosts, buildDesiredAccounts, type DesiredAccountContext } from "./desiredAccounts";
 import { isOwnedBy } from "./ownership";
 
-/**
- * The plan for one resource. If it has neither `changes` nor `problem`, MySQL already matches the resource.
- */
+/** Without `changes` and `problem`, MySQL already matches the resource. */
 export interface DeclaredResourcePlan {
   readonly owner: string;
   readonly changes: readonly DeclaredStateChange[];
-  /** A message about anything that cannot be applied. */
   readonly problem?: string;
-  /** True if the account or database should not exist. */
   readonly shouldBeAbsent: boolean;
   readonly hosts?: readonly string[];
   /** For a user: true if all its accounts exist with the desired passwords. */
@@ -29,7 +25,6 @@ export interface UserPlanContext extends DesiredAccountContext {
   /** All declared MySQLUsers. An account that belongs to one of them cannot be adopted by another. */
   readonly owners: ReadonlySet<string>;
   readonly handover?: AccountHandover;
-  /** Returns a message if the name is reserved. */
   readonly checkReservedName: (name: string) => string | undefined;
 }
 
@@ -38,32 +33,29 @@ export function planUserChanges(user: DesiredUser, context: UserPlanContext): De
   const reserved = [name, ...user.roles].flatMap((one) => context.checkReservedName(one) ?? []);
   if (reserved.length > 0)
     return { owner, changes: [], problem: reserved[0], shouldBeAbsent: !user.present, hosts: [] };
-  const ownedAccounts = [...context.accounts.values()].filter(
+  const owned = [...context.accounts.values()].filter(
     (one) => one.user === name && isOwnedBy(one.owner, user, context.handover),
   );
-  return user.present
-    ? planPresentUser(user, ownedAccounts, context)
-    : planAbsentUser(user, ownedAccounts, context);
+  return user.present ? planPresentUser(user, owned, context) : planAbsentUser(user, owned, context);
 }
 
 function planPresentUser(
   user: DesiredUser,
-  ownedAccounts: readonly ExistingMysqlAccount[],
+  owned: readonly ExistingMysqlAccount[],
   context: UserPlanContext,
 ): DeclaredResourcePlan {
   const { owner } = user;
   const desired = buildDesiredAccounts(user, context);
   const plans = desired.map((account) => planAccount(account, user, context));
+  const hosts = normaliseAccountHosts(user);
+  const surplus = owned.filter(({ host }) => !hosts.includes(host));
   const why = plans.flatMap((one) => one.problem ?? []);
   return {
     owner,
-    changes: [
-      ...plans.flatMap((one) => one.changes),
-      ...planDrops(findSurplusAccounts(ownedAccounts, normaliseAccountHosts(user))),
-    ],
+    changes: [...plans.flatMap((one) => one.changes), ...planDrops(surplus)],
     ...(why.length > 0 && { problem: why.join(" ") }),
     shouldBeAbsent: false,
-    hosts: ownedAccounts.map(({ host }) => host),
+    hosts: owned.map(({ host }) => host),
     hasPasswords: desired.every((one) => hasPasswords(one, context)),
   };
 }
@@ -106,7 +98,7 @@ export function planSecretAccountPasswords(
 /** Drops only the resource's own accounts and, with `adopt`, those that have no other owner. */
 function planAbsentUser(
   user: DesiredUser,
-  ownedAccounts: readonly ExistingMysqlAccount[],
+  owned: readonly ExistingMysqlAccount[],
   context: UserPlanContext,
 ): DeclaredResourcePlan {
   const { owner, name, adopt } = user;
@@ -117,7 +109,7 @@ function planAbsentUser(
   });
   const adopted = others.filter(({ foreign }) => adopt && foreign.isAdoptable).map(({ found }) => found);
   const left = others.filter(({ found }) => !adopted.includes(found)).map(({ foreign }) => foreign.message);
-  const toDrop = [...ownedAccounts, ...adopted];
+  const toDrop = [...owned, ...adopted];
   return {
     owner,
     changes: planDrops(toDrop),
@@ -134,24 +126,15 @@ function findOwnershipConflict(
   { owners, handover }: UserPlanContext,
 ): { readonly isAdoptable: boolean; readonly message: string } | undefined {
   if (isOwnedBy(other, declared, handover)) return undefined;
-  const accountName = `${user}@${host}`;
+  const account = `${user}@${host}`;
   if (other !== undefined && owners.has(other))
-    return { isAdoptable: false, message: `Account ${accountName} belongs to MySQLUser ${other}.` };
-  const message = `Account ${accountName} already exists in MySQL and was not created by this MySQLUser. Set spec.adopt: true to adopt it.`;
+    return { isAdoptable: false, message: `Account ${account} belongs to MySQLUser ${other}.` };
+  const message = `Account ${account} already exists in MySQL and was not created by this MySQLUser. Set spec.adopt: true to adopt it.`;
   return { isAdoptable: true, message };
 }
 
-const findSurplusAccounts = (
-  ownedAccounts: readonly ExistingMysqlAccount[],
-  hosts: readonly string[],
-): ExistingMysqlAccount[] => ownedAccounts.filter(({ host }) => !hosts.includes(host));
-
 const planDrops = (accounts: readonly ExistingMysqlAccount[]): DeclaredStateChange[] =>
   accounts.map(({ user, host }) => {
-    const accountName = quoteAccount(user, host);
-    return {
-      sql: `DROP USER IF EXISTS ${accountName}`,
-      description: `${accountName} dropped`,
-      droppedUser: user,
-    };
+    const account = quoteAccount(user, host);
+    return { sql: `DROP USER IF EXISTS ${account}`, description: `${account} dropped`, droppedUser: user };
   });

@@ -6,6 +6,7 @@ import { createHash } from "node:crypto";
 import type { DesiredAccounts, DesiredLogin, DesiredUser } from "../../../api/wire/users";
 import { haveOverlappingGrantPatterns } from "../../../api/plan/privileges";
 import { isReservedAccount } from "../../../api/kinds/reservedNames";
+import { groupByKey } from "../../runtime/groupBy";
 import type { MysqldServer } from "../../mysqld/server";
 import { getMysqlErrorNumber, type SqlRow, type MysqlSession } from "../../mysqld/connections/session";
 import { listAgentUsernames } from "../../mysqld/sql";
@@ -23,7 +24,7 @@ import {
   type UserPlanContext,
 } from "./decide";
 import type { DeclaredStateChange } from "./change";
-import { parseGrantTableRows, buildSelectGrantTablesSql, type ExistingMysqlAccount } from "./mysqlAccounts";
+import { parseGrantTableRows, buildSelectGrantTablesSql } from "./mysqlAccounts";
 import { READ_OUTDATED_ROUTER_REQUIRE, planRouterRequireChanges } from "./routerRequire";
 import { planPasswordPolicyChanges, SELECT_UNDECLARED_ACCOUNTS_SQL } from "./passwordPolicy";
 
@@ -39,7 +40,6 @@ export interface AccountDrift {
   readonly databases: readonly KeyedPlan[];
   /** Databases come first because grants may refer to them. Changes that belong to no resource come last. */
   readonly orderedPlans: readonly KeyedPlan[];
-  /** The digest of each resource's desired state. */
   readonly digests: ReadonlyMap<string, string>;
 }
 
@@ -99,13 +99,8 @@ async function detectUserDrift(
   const secrets = await server.options.secrets();
   const checkReservedName = createReservedNameCheck(secrets);
   const owners = new Set(users.map(({ owner }) => owner));
-  const shared = {
-    owners,
-    roles: new Set(users.flatMap((user) => user.roles)),
-    checkReservedName,
-    policy,
-    handover,
-  };
+  const roles = new Set(users.flatMap((user) => user.roles));
+  const shared = { owners, roles, checkReservedName, policy, handover };
   const all: KeyedPlan[] = [];
   const [first, ...more] = splitIntoBatches(users, READ_BATCH_SIZE);
   const found = await readUsers(session, [...(first ?? []), ...logins], policy !== undefined);
@@ -149,11 +144,8 @@ export async function readUsers(
     QUERY_TIMEOUT_MS,
   );
   const [rows, [undeclaredAccounts = []]] = withOthers ? [found.slice(0, -1), found.slice(-1)] : [found, []];
-  return {
-    accounts: parseGrantTableRows(rows),
-    partialRevokes: Number(option["literal"]) === 1,
-    undeclaredAccounts,
-  };
+  const partialRevokes = Number(option["literal"]) === 1;
+  return { accounts: parseGrantTableRows(rows), partialRevokes, undeclaredAccounts };
 }
 
 async function planUsers(
@@ -161,19 +153,18 @@ async function planUsers(
   users: readonly DesiredUser[],
   context: UserPlanContext,
 ): Promise<readonly KeyedPlan[]> {
-  const byName = accountsByName(context.accounts);
+  // Each user is compared only with its own accounts.
+  const byName = groupByKey(context.accounts, ([, account]) => account.user);
   const decided: KeyedPlan[] = [];
   let names: readonly string[] | undefined;
   let since = performance.now();
   for (const user of users) {
-    const accounts = byName.get(user.name) ?? new Map<string, ExistingMysqlAccount>();
+    const accounts = new Map(byName.get(user.name));
     const databases = haveOverlappingGrantPatterns(user.grants)
       ? (names ??= await readDatabaseNames(session))
       : [];
-    decided.push({
-      ...planUserChanges(user, { ...context, databases, accounts }),
-      key: `user ${user.owner}`,
-    });
+    const plan = planUserChanges(user, { ...context, databases, accounts });
+    decided.push({ ...plan, key: `user ${user.owner}` });
     if (decided.length % YIELD_EVERY_USERS === 0 || performance.now() - since > YIELD_EVERY_MS) {
       await new Promise((next) => setImmediate(next));
       since = performance.now();
@@ -185,19 +176,6 @@ async function planUsers(
 export async function readDatabaseNames(session: MysqlSession): Promise<readonly string[]> {
   const rows = await session.query(READ_DATABASE_NAMES, QUERY_TIMEOUT_MS);
   return rows.map(({ name }) => String(name));
-}
-
-/** Groups accounts by user name, so that each user is compared only with its own accounts. */
-function accountsByName(
-  accounts: ReadonlyMap<string, ExistingMysqlAccount>,
-): ReadonlyMap<string, ReadonlyMap<string, ExistingMysqlAccount>> {
-  const all = new Map<string, Map<string, ExistingMysqlAccount>>();
-  for (const [key, account] of accounts)
-    all.set(
-      account.user,
-      (all.get(account.user) ?? new Map<string, ExistingMysqlAccount>()).set(key, account),
-    );
-  return all;
 }
 
 const findSecretAccount = (

@@ -7,10 +7,10 @@ import type { AccountLimits } from "../../../api/wire/users";
 import type { ResolvedPrivileges } from "../../../api/plan/privileges";
 import { formatDatabaseScope, GLOBAL_SCOPE } from "../../../api/mysql/scopes";
 import type { SqlRow } from "../../mysqld/connections/session";
+import { groupByKey } from "../../runtime/groupBy";
 import { parsePrivilegeColumns, parsePrivilegeSet } from "./privilegeColumns";
 import { parseUserAttributes, parsePasswordOptions, type AccountPasswordOptions } from "./passwordPolicy";
 
-/** The actual or desired state of an account. */
 export interface MysqlAccountState extends ResolvedPrivileges {
   readonly user: string;
   readonly host: string;
@@ -22,7 +22,6 @@ export interface MysqlAccountState extends ResolvedPrivileges {
   readonly passwordOptions: AccountPasswordOptions;
   /** Formatted by quoteAccount. */
   readonly roles: ReadonlySet<string>;
-  /** The roles that are activated at login. */
   readonly defaultRoles: ReadonlySet<string>;
   /** Only the controller can decrypt this. */
   readonly sealedLogin?: string;
@@ -31,7 +30,6 @@ export interface MysqlAccountState extends ResolvedPrivileges {
 export interface ExistingMysqlAccount extends MysqlAccountState {
   /** The MySQLUser that created or adopted the account, if any. */
   readonly owner?: string;
-  /** Privileges on procedures and functions, by their database. */
   readonly routines: readonly RoutineGrant[];
 }
 
@@ -96,11 +94,7 @@ type RowsByAccount = ReadonlyMap<string, readonly SqlRow[]>;
 const getAccountKey = (row: SqlRow): string =>
   quoteAccount(String(row["user"] ?? row["User"]), String(row["host"] ?? row["Host"]));
 
-function groupByAccount(rows: readonly SqlRow[]): RowsByAccount {
-  const all = new Map<string, SqlRow[]>();
-  for (const row of rows) all.set(getAccountKey(row), [...(all.get(getAccountKey(row)) ?? []), row]);
-  return all;
-}
+const groupByAccount = (rows: readonly SqlRow[]): RowsByAccount => groupByKey(rows, getAccountKey);
 
 const text = (row: SqlRow, column: string): string => String(row[column] ?? "");
 const parseRole = (row: SqlRow): string => quoteAccount(text(row, "role"), text(row, "roleHost"));

@@ -42,7 +42,6 @@ export const buildUserPasswordOptions = (
   ...getLockoutOptions(policy),
 });
 
-/** Returns the clause for CREATE USER and ALTER USER. */
 export function buildPasswordOptionsClause({
   lifetimeDays,
   history,

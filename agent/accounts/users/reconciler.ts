@@ -29,10 +29,7 @@ const RETRY_MS = 2_000;
 /** A change that has no effect is attempted this many times before it is reported. */
 const MAX_PASSES = 3;
 
-/**
- * The statements of this many resources are sent together, because a round trip costs as much as running
- * them.
- */
+/** Resources' statements are sent together, because a round trip costs as much as running them. */
 const BATCH_SIZE = 10;
 /** Errors from repeating CREATE USER, DROP USER, CREATE DATABASE, DROP DATABASE or REVOKE. */
 const ALREADY_APPLIED_ERRORS: readonly number[] = [1396, 1007, 1008, 1141, 1147, 1403];
@@ -115,40 +112,35 @@ export class DeclaredAccountsReconciler {
     await this.enforcePasswordLength(declaration.desired.policy?.minLength);
     if (await hasForeignGrantTables(this.server, session))
       throw new Error("the grant tables were imported from another server; restart mysqld to repair them");
-    const errorsByKey = new Map<string, string>();
+    const errors = new Map<string, string>();
     for (let pass = 1; ; pass += 1) {
       const drift = await detectAccountDrift(this.server, session, declaration.desired);
       if (this.declaration !== declaration) return;
-      const pending = drift.orderedPlans.filter(
-        ({ key, changes }) => changes.length > 0 && !errorsByKey.has(key),
-      );
+      const pending = drift.orderedPlans.filter(({ key, changes }) => changes.length > 0 && !errors.has(key));
       const isLastPass = pending.length === 0 || pass > MAX_PASSES;
-      this.updateReport(declaration.desired, drift, { errorsByKey, isLastPass });
+      this.updateReport(declaration.desired, drift, { errors, isLastPass });
       if (isLastPass) return;
       if (pass === 1) pending.forEach((one) => this.recordCorrection(one, drift));
       for (let from = 0; from < pending.length; from += BATCH_SIZE) {
         if (this.declaration !== declaration) return;
         const batch = pending.slice(from, from + BATCH_SIZE);
-        await this.applyBatch(session, batch, errorsByKey);
+        await this.applyBatch(session, batch, errors);
         const dropped = batch.flatMap(({ changes }) => changes.flatMap((change) => change.droppedUser ?? []));
         await killOrphanedSessions(session, dropped);
       }
       // Retry once, because another resource may since have created a dependency such as a role.
-      if (pass === 1) errorsByKey.clear();
+      if (pass === 1) errors.clear();
     }
   }
 
   private updateReport(
     { revision }: DesiredAccounts,
     { users, databases, digests }: AccountDrift,
-    {
-      errorsByKey,
-      isLastPass,
-    }: { readonly errorsByKey: ReadonlyMap<string, string>; readonly isLastPass: boolean },
+    { errors, isLastPass }: { readonly errors: ReadonlyMap<string, string>; readonly isLastPass: boolean },
   ): void {
     const state = (decision: KeyedPlan): DeclaredObjectState[] => {
       const { key } = decision;
-      const found = buildDeclaredResourceState(decision, { errorMessage: errorsByKey.get(key), isLastPass });
+      const found = buildDeclaredResourceState(decision, { errorMessage: errors.get(key), isLastPass });
       if (found === undefined) return [];
       if (found.state === "applied") this.appliedDigests.set(key, digests.get(key) ?? "");
       const corrected = this.corrections.get(key);
@@ -182,7 +174,7 @@ export class DeclaredAccountsReconciler {
   private async applyBatch(
     session: MysqlSession,
     pending: readonly KeyedPlan[],
-    errorsByKey: Map<string, string>,
+    errors: Map<string, string>,
   ): Promise<void> {
     await assertReplicasCanAcknowledge(this.server, session);
     const statements = pending.flatMap(({ changes }) => changes.map(({ sql }) => sql));
@@ -190,14 +182,14 @@ export class DeclaredAccountsReconciler {
       await session.batch(statements, QUERY_TIMEOUT_MS);
     } catch (error) {
       if (getMysqlErrorNumber(error) === undefined) throw error;
-      for (const one of pending) await this.applyIndividually(session, one, errorsByKey);
+      for (const one of pending) await this.applyIndividually(session, one, errors);
     }
   }
 
   private async applyIndividually(
     session: MysqlSession,
     { key, changes }: KeyedPlan,
-    errorsByKey: Map<string, string>,
+    errors: Map<string, string>,
   ): Promise<void> {
     for (const { sql, description } of changes)
       try {
@@ -206,8 +198,8 @@ export class DeclaredAccountsReconciler {
         const number = getMysqlErrorNumber(error);
         if (number === undefined) throw error;
         // Statements before the rejected one have already run in the batch.
-        if (!errorsByKey.has(key) && !ALREADY_APPLIED_ERRORS.includes(number))
-          errorsByKey.set(key, `MySQL rejected a change (${description}): ${getErrorMessage(error)}`);
+        if (!errors.has(key) && !ALREADY_APPLIED_ERRORS.includes(number))
+          errors.set(key, `MySQL rejected a change (${description}): ${getErrorMessage(error)}`);
       }
   }
 }

@@ -23,7 +23,6 @@ export interface FencedAgentDependencies {
 const REASON = "the instance is fenced; unfence it first";
 const refused = { status: 409, reason: REASON } as const;
 
-/** The API on port 9443. */
 export function createFencedAgentApi({
   instance,
   intents,
@@ -65,7 +64,6 @@ export function createFencedAgentApi({
   };
 }
 
-/** The probes on port 8080. */
 export function createFencedProbes({
   status,
 }: Pick<FencedAgentDependencies, "status">): AgentHealthEndpoints {

@@ -1,4 +1,3 @@
-/** Builds the status of a fenced member. */
 import type { FencedInstance, ClusterIntent } from "../../../api/wire/intent";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { AGENT_SAFETY_LEVEL } from "../../../api/wire/safetyFixes";

@@ -24,7 +24,6 @@ export interface QueryLogEntry {
   };
 }
 
-/** Reads a log line by line. */
 export interface QueryLogParser {
   /** Returns the previous entry if this line shows that it is complete. */
   parseLine(text: string): QueryLogEntry | undefined;
@@ -52,5 +51,4 @@ export class LogHeaderDetector {
   }
 }
 
-/** Longer statements are truncated. */
 export const MAX_LOG_ENTRY_LENGTH = 256 * 1024;

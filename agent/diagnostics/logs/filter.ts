@@ -15,7 +15,6 @@ import type { QueryLogKind } from "./files";
 
 export interface QueryLogPrinterDependencies {
   readonly mysqld: SqlBatchRunner;
-  /** Returns Porpoise's own accounts, whose activity is not printed. */
   readonly listOwnUsers: () => Promise<readonly string[]>;
   /** Whether the agent itself opened this connection under the user's name. It is not printed either. */
   readonly isExcludedLogin: (thread: number, user: string) => boolean;

@@ -6,7 +6,6 @@ import type { FileReadPosition, FileTailer } from "./tail";
 const MAX_CHUNKS_PER_READ = 16;
 
 export class QueryLogFollower {
-  /** Whether the last `read` reached the end of the log. */
   isCaughtUp = false;
 
   constructor(

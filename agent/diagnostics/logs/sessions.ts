@@ -18,7 +18,6 @@ interface Client {
 
 interface Session {
   readonly client: Client;
-  /** The log and the process list do not settle which account this is. */
   readonly isAccountAmbiguous: boolean;
 }
 
@@ -110,11 +109,8 @@ export class GeneralLogSessionTracker {
     }
     const { client, isAccountAmbiguous = false } = this.sessions.get(entry.thread) ?? {};
     const isRejected = user !== undefined && user !== client?.user;
-    return {
-      ...entry,
-      ...client,
-      mayBeContinuation: entry.mayBeContinuation || isAccountAmbiguous || isRejected,
-    };
+    const mayBeContinuation = entry.mayBeContinuation || isAccountAmbiguous || isRejected;
+    return { ...entry, ...client, mayBeContinuation };
   }
 }
 

@@ -43,10 +43,7 @@ export class FileTailer {
     }
   }
 
-  /**
-   * Returns how many bytes a rotation would skip now, because the previously rotated file is still being
-   * read.
-   */
+  /** A rotation loses bytes if the previously rotated file is still being read. */
   async countBytesLostByRotation(): Promise<number> {
     const [now, former] = await Promise.all(
       [this.path, getRotatedLogPath(this.path)].map((path) => stat(path).catch(() => undefined)),

@@ -29,11 +29,9 @@ import { buildQueryLogNotice, printQueryLogEntries, type QueryLogPrinterDependen
 
 export interface QueryLogLimits {
   readonly intervalMs: number;
-  /** How often the agent queries the paths of the log files. */
   readonly locateIntervalMs: number;
   /** The size at which a file is rotated. One rotated file is kept. */
   readonly maxFileBytes: number;
-  /** The maximum number of entries printed per poll. */
   readonly maxEntries: number;
 }
 
@@ -125,14 +123,9 @@ export class QueryLogWatcher {
     const missed = (await this.printedLogs.get(kind)?.follower.countBytesLostByRotation()) ?? 0;
     await rotateQueryLog(kind, path, mysqld);
     log.info({ path, size }, "rotated a MySQL log file");
-    if (missed > 0)
-      print(
-        buildQueryLogNotice(
-          kind,
-          labels,
-          `skipped ${formatCount(missed, "byte")} of the log: MySQL writes it faster than the agent can print it`,
-        ),
-      );
+    if (missed <= 0) return;
+    const notice = `skipped ${formatCount(missed, "byte")} of the log: MySQL writes it faster than the agent can print it`;
+    print(buildQueryLogNotice(kind, labels, notice));
   }
 
   private async print(kind: QueryLogKind, path: string, settings: LogOutputSettings): Promise<void> {
@@ -140,12 +133,8 @@ export class QueryLogWatcher {
     const before = follower.position;
     const found = await follower.read();
     const entries = (await sessions?.addAccounts(found, follower.isCaughtUp)) ?? found;
-    await printQueryLogEntries(this.dependencies, {
-      kind,
-      entries,
-      settings,
-      maxEntries: this.limits.maxEntries,
-    });
+    const { maxEntries } = this.limits;
+    await printQueryLogEntries(this.dependencies, { kind, entries, settings, maxEntries });
     const { position } = follower;
     if (position === undefined || (position.inode === before?.inode && position.offset === before.offset))
       return;

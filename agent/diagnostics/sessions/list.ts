@@ -2,11 +2,11 @@
 import type { Session, SessionList } from "../../../api/wire/sessions";
 import { parseProcesslistRow, selectClientSessions } from "../../mysqld/clients/processlist";
 import type { SqlRow } from "../../mysqld/connections/session";
+import { groupBy } from "../../runtime/groupBy";
 import {
   arrangeAsTree,
   findMetadataLockWaits,
   findRowLockWaits,
-  groupBy,
   groupRowLockQueues,
   type LockWaits,
 } from "./lockWaits";
@@ -62,11 +62,8 @@ export async function readSessions(
     .map((row) => {
       const id = Number(row["Id"]);
       const details = { transaction: transactionById.get(id), statement: statementById.get(id) };
-      return parseSession(row, {
-        ...details,
-        nowSeconds: Number(now),
-        isAgentSession: isOwn(id, String(row["User"])),
-      });
+      const isAgentSession = isOwn(id, String(row["User"]));
+      return parseSession(row, { ...details, nowSeconds: Number(now), isAgentSession });
     })
     .sort((a, b) => (b.ageSeconds ?? b.seconds) - (a.ageSeconds ?? a.seconds) || a.id - b.id);
   const waits = new Map([
@@ -83,7 +80,6 @@ export async function readSessions(
 interface SessionDetails {
   readonly transaction: SqlRow | undefined;
   readonly statement: SqlRow | undefined;
-  /** Unix seconds. */
   readonly nowSeconds: number;
   readonly isAgentSession: boolean;
 }

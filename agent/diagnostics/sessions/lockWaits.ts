@@ -4,6 +4,7 @@
  */
 import type { Session } from "../../../api/wire/sessions";
 import type { SqlRow } from "../../mysqld/connections/session";
+import { groupBy } from "../../runtime/groupBy";
 
 export type LockWait = Pick<Session, "waitsFor" | "blockedBy">;
 /** Lock waits by the ID of the waiting session. */
@@ -123,16 +124,4 @@ export function arrangeAsTree(sessions: readonly Session[]): Session[] {
     }
   }
   return [...arranged.values()];
-}
-
-/** Keeps the order of the items. */
-export function groupBy<T>(items: readonly T[], getKey: (item: T) => unknown): [T, ...T[]][] {
-  const groups = new Map<unknown, [T, ...T[]]>();
-  for (const item of items) {
-    const key = getKey(item);
-    const group = groups.get(key);
-    if (group) group.push(item);
-    else groups.set(key, [item]);
-  }
-  return [...groups.values()];
 }

@@ -49,11 +49,8 @@ export class SessionManager {
   }
 
   private async read(run: RunStatements): Promise<SessionList> {
-    const agentUsers = await this.mysqld.listOwnUsers();
-    return readSessions(
-      run,
-      (id, user) => agentUsers.includes(user) || this.mysqld.isExcludedLogin(id, user),
-    );
+    const own = await this.mysqld.listOwnUsers();
+    return readSessions(run, (id, user) => own.includes(user) || this.mysqld.isExcludedLogin(id, user));
   }
 
   /**

@@ -18,7 +18,7 @@ interface Bucket {
   /** The start of the bucket, in Unix milliseconds. */
   readonly startedAt: number;
   readonly seconds: number;
-  readonly totalsByDigest: ReadonlyMap<string, StatementTotals>;
+  readonly totals: ReadonlyMap<string, StatementTotals>;
 }
 
 const BUCKET_MS = 300_000;
@@ -32,13 +32,7 @@ const OVERLAP_S = 5;
 /** Twice the default size of MySQL's digest table. */
 const MAX_TRACKED_DIGESTS = 20_000;
 
-export interface StatementStatisticsSource {
-  /** @throws the server's error */
-  topStatements(): Promise<TopStatementsReport>;
-  example(digest: string): Promise<StatementExample>;
-}
-
-export class StatementCostHistory implements StatementStatisticsSource {
+export class StatementCostHistory {
   private lastTotals: Map<string, StatementTotals> | undefined;
   private sampledAt = 0;
   private buckets: readonly Bucket[] = [];
@@ -63,9 +57,10 @@ export class StatementCostHistory implements StatementStatisticsSource {
     void this.sample().catch(() => void setTimeout(() => this.takeFirstSample(), RETRY_MS).unref());
   }
 
+  /** @throws the server's error */
   async topStatements(): Promise<TopStatementsReport> {
     await this.sample();
-    const total = sumDigestTotals(this.buckets.map(({ totalsByDigest }) => totalsByDigest));
+    const total = sumDigestTotals(this.buckets.map(({ totals }) => totals));
     const from = this.buckets[0]?.startedAt ?? this.sampledAt;
     return {
       since: new Date(from).toISOString(),
@@ -99,30 +94,23 @@ export class StatementCostHistory implements StatementStatisticsSource {
       this.lastTotals = undefined;
       return;
     }
-    if (before !== undefined)
-      this.addToBuckets({ startedAt: this.sampledAt, totalsByDigest: diffDigestTotals(before, now) }, at);
+    if (before !== undefined) this.addToBuckets(this.sampledAt, diffDigestTotals(before, now), at);
     this.lastTotals = isGrown ? now : new Map([...(before ?? []), ...now]);
     this.sampledAt = at;
   }
 
-  private addToBuckets(
-    { startedAt, totalsByDigest }: Pick<Bucket, "startedAt" | "totalsByDigest">,
-    now: number,
-  ): void {
+  private addToBuckets(startedAt: number, totals: Bucket["totals"], now: number): void {
     const last = this.buckets.at(-1);
     const bucket = {
       startedAt,
-      seconds: sumStatementSeconds(totalsByDigest),
-      totalsByDigest: selectTopDigests(totalsByDigest, MAX_STORED_DIGESTS),
+      seconds: sumStatementSeconds(totals),
+      totals: selectTopDigests(totals, MAX_STORED_DIGESTS),
     };
     const joins = last !== undefined && now - last.startedAt <= BUCKET_MS;
     const joined = joins && {
       startedAt: last.startedAt,
       seconds: last.seconds + bucket.seconds,
-      totalsByDigest: selectTopDigests(
-        sumDigestTotals([last.totalsByDigest, bucket.totalsByDigest]),
-        MAX_STORED_DIGESTS,
-      ),
+      totals: selectTopDigests(sumDigestTotals([last.totals, bucket.totals]), MAX_STORED_DIGESTS),
     };
     const buckets = joined ? [...this.buckets.slice(0, -1), joined] : [...this.buckets, bucket];
     this.buckets = buckets

@@ -1,6 +1,5 @@
 /** Computes the cost of statements between two samples of MySQL's counters, and over longer periods. */
 
-/** The counters of one digest in one database. */
 export interface StatementTotals {
   readonly count: number;
   readonly seconds: number;
@@ -35,9 +34,7 @@ export function diffDigestTotals(before: TotalsByDigest, now: TotalsByDigest): M
   return changed;
 }
 
-/**
- * Returns the top `limit` digests by each of time, rows examined and errors. Drops the rest to bound memory.
- */
+/** Keeps the top `limit` by each of time, rows examined and errors, to bound memory. */
 export function selectTopDigests(costs: TotalsByDigest, limit: number): Map<string, StatementTotals> {
   const all = [...costs];
   const kept = (["seconds", "rowsExamined", "errors"] as const).flatMap((counter) =>

@@ -2,9 +2,7 @@
 import { quoteIdentifier, quoteQualifiedName, quoteString } from "../../../api/mysql/quote";
 import type { PrimaryKeyColumn, TableShape } from "./shape";
 
-/**
- * A primary key range: `after` is exclusive and `upTo` is inclusive. A missing bound leaves that end open.
- */
+/** A primary key range: `after` is exclusive, `upTo` is inclusive, and a missing bound is open. */
 export interface TableChunk {
   readonly after?: readonly string[];
   readonly upTo?: readonly string[];

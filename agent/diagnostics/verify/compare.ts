@@ -29,7 +29,6 @@ export type ChunkComparisonResult =
   | { readonly kind: "unknown"; readonly rows: number; readonly description: string };
 
 const MAX_ATTEMPTS = 8;
-/** The number of attempts before the first one that takes a lock. */
 const MIN_UNLOCKED_ATTEMPTS = 2;
 /** The pause between attempts, which lets blocked writers continue. */
 const PAUSE_MS = 500;
@@ -64,9 +63,7 @@ interface ChunkTarget {
   readonly chunk: TableChunk;
 }
 
-/**
- * Returns the GTIDs that replicas must have applied. They are read after the chunk, in the same round trip.
- */
+/** Replicas must have applied these GTIDs, which are read after the chunk in the same round trip. */
 const parseExecutedGtids = (rows: readonly SqlRow[] | undefined): string =>
   String(rows?.[0]?.["gtids"] ?? "").replaceAll("\n", "");
 

@@ -1,4 +1,3 @@
-/** Runs a verification job from its first query to its report. */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { DataVerificationReport } from "../../../api/wire/verification";
 import type { SqlRow } from "../../mysqld/connections/session";

@@ -56,9 +56,7 @@ const ABANDONED_AFTER_MS = 60_000;
  */
 const TARGET_READ_MS = 250;
 const CHUNK_ROWS = { first: 1_000, least: 1_000, most: 50_000 };
-/**
- * A table that cannot be split into chunks is compared in one read, and fully locked if clients write to it.
- */
+/** Such a table is compared in one read, and fully locked if clients write to it. */
 const MAX_UNCHUNKED_TABLE_BYTES = 32 * 1024 ** 2;
 /** Further findings in the same table add no information. */
 const MAX_FINDINGS_PER_TABLE = 5;
@@ -114,13 +112,9 @@ class VerificationJob {
     private readonly ports: DataVerifierDependencies,
     private readonly request: DataVerificationRequest,
   ) {
-    this.sides = {
-      name: ports.instance,
-      reader: ports.reader,
-      getPeers: ports.getPeers,
-      close: () => undefined,
-    };
-    const instances = [ports.instance, ...ports.getPeers().names];
+    const { instance, reader, getPeers } = ports;
+    this.sides = { name: instance, reader, getPeers, close: () => undefined };
+    const instances = [instance, ...getPeers().names];
     this.state = { instances, tables: 0, tablesDone: 0, rows: 0, different: [], skipped: [], done: false };
     this.polledAt = ports.now();
     void this.run()

@@ -7,7 +7,6 @@ import type { SqlRow } from "../../mysqld/connections/session";
 export interface TableShape {
   readonly database: string;
   readonly table: string;
-  /** An SQL expression that serialises a row. */
   readonly rowExpression: string;
   /** The primary key columns. Empty if the table has no key by which it can be split into chunks. */
   readonly primaryKey: readonly PrimaryKeyColumn[];

@@ -33,14 +33,8 @@ beforeEach(async () => {
   };
   const store = await openAgentStateStore(paths.agentState, "shop-0");
   const config = { term: 4, version: 1, voters: [store.durable.memberId, "shop-1.x"], witnesses: [], k: 1 };
-  await store.save({
-    ...store.durable,
-    clusterId: FORMER,
-    term: 4,
-    lastWonTerm: 4,
-    mayHaveTail: true,
-    config,
-  });
+  const leader = { clusterId: FORMER, term: 4, lastWonTerm: 4, mayHaveTail: true, config };
+  await store.save({ ...store.durable, ...leader });
   await store.saveHost({ bootId: "b", isDurabilityRelaxed: false, mayBeRunning: true });
 });
 

@@ -17,13 +17,10 @@ export interface DataSwapRequest extends Pick<RestoreSwapRequest, "take" | "clus
   readonly format: 1;
 }
 
-/** The directories and files that a restore uses on the data volume. */
 export interface RestorePaths {
   readonly datadir: string;
   readonly agentState: string;
-  /**
-   * The data that a restore has prepared. `preparedMarker` is the marker file that shows it to be complete.
-   */
+  /** The file `preparedMarker` shows that this data is complete. */
   readonly preparedDatadir: string;
   readonly preparedMarker: string;
   /** Data from before the restore. */
@@ -36,7 +33,6 @@ const getSwapPaths = ({ preparedDatadir }: RestorePaths) => ({
   undone: join(dirname(preparedDatadir), "undone"),
 });
 
-/** Which directories exist at some point during a swap. */
 export interface SwapDirectoryPresence {
   /** The replacement data has not been moved in yet. */
   readonly hasReplacement: boolean;
@@ -160,7 +156,6 @@ export async function finishPendingDataSwap(
   return request;
 }
 
-/** Deletes the prepared or previous data, if it exists. */
 export async function deleteInactiveRestoreData(paths: RestorePaths, data: InactiveData): Promise<void> {
   const { undone } = getSwapPaths(paths);
   const { preparedDatadir, preparedMarker, formerDatadir } = paths;

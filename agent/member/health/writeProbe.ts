@@ -63,11 +63,8 @@ export class WriteProbe {
       return { kind: "committed", latencyMs: performance.now() - startedAt };
     } catch (error) {
       if (getMysqlErrorNumber(error) === ER_LOCK_WAIT_TIMEOUT) return { kind: "locked" };
-      return {
-        kind: "failed",
-        error: getErrorMessage(error),
-        isRepeated: this.lastOutcome?.kind === "failed",
-      };
+      const isRepeated = this.lastOutcome?.kind === "failed";
+      return { kind: "failed", error: getErrorMessage(error), isRepeated };
     }
   }
 }

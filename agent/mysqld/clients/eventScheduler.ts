@@ -43,9 +43,7 @@ export class EventSchedulerManager {
   requestedValue: string | undefined;
   private generation = 0;
   private isOff = false;
-  /**
-   * A cache of the saved event states, which only the primary writes. Undefined until they have been read.
-   */
+  /** A cache of the table, which only the primary writes. Undefined until it has been read. */
   private savedStates: readonly SavedEventState[] | undefined;
 
   constructor(private readonly server: MysqldServer) {}

@@ -12,7 +12,6 @@ import { listAgentUsernames } from "../sql";
 
 const PROCESSLIST_QUERY = "SHOW PROCESSLIST";
 
-/** Names of the accounts that agents and replicas log in with. */
 export const readAgentUsernames = async ({ options }: MysqldServer): Promise<string[]> =>
   listAgentUsernames(await options.secrets());
 

@@ -32,7 +32,6 @@ const LIST_SESSIONS = [
 export interface ClientSessionPort {
   /** Runs the statements in one session, and stops at the first error. */
   batch(statements: readonly string[]): Promise<readonly (readonly SqlRow[])[]>;
-  /** The accounts of agents and replicas. */
   readonly ownUsers: readonly string[];
 }
 

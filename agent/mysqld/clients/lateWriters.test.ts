@@ -5,7 +5,7 @@ import { LateWriterGate } from "./lateWriters";
 interface Scenario {
   readonly writableUntil?: number;
   readonly service?: (ms: number) => PrimaryServiceState;
-  readonly rejectedLogins?: (ms: number) => number;
+  readonly rejected?: (ms: number) => number;
 }
 
 const HERE: PrimaryServiceState = { routes: "here" };
@@ -15,20 +15,16 @@ const leavesAt =
   (ms: number): PrimaryServiceState =>
     ms < since ? HERE : { routes: "elsewhere", since };
 
-function createGate({
-  writableUntil = -Infinity,
-  service = () => NEVER,
-  rejectedLogins = () => 7,
-}: Scenario) {
+function createGate({ writableUntil = -Infinity, service = () => NEVER, rejected = () => 7 }: Scenario) {
   const clock = { ms: 0, forgotAt: Infinity };
   const gate = new LateWriterGate({
     service: { state: () => service(clock.ms), clearMarker: () => void (clock.forgotAt = clock.ms) },
     writableUntil: () => writableUntil,
     routingDelayMs: 5_000,
     countRejectedLogins: () =>
-      Number.isNaN(rejectedLogins(clock.ms))
+      Number.isNaN(rejected(clock.ms))
         ? Promise.reject(new Error("mysqld is not responding"))
-        : Promise.resolve(rejectedLogins(clock.ms)),
+        : Promise.resolve(rejected(clock.ms)),
     now: () => clock.ms,
   });
   /** Returns when the gate first admits readers, or Infinity if it does not within ten minutes. */
@@ -44,11 +40,11 @@ test.each<[string, Scenario, number]>([
   ["1.5 s after it was the primary if no writer connects", { writableUntil: 0 }, 1_500],
   [
     "1.5 s after the last writer connects",
-    { writableUntil: 0, rejectedLogins: (ms) => Math.min(ms, 1_000) },
+    { writableUntil: 0, rejected: (ms) => Math.min(ms, 1_000) },
     2_500,
   ],
-  ["after 5 s if writers keep connecting", { writableUntil: 0, rejectedLogins: (ms) => ms }, 5_000],
-  ["after 5 s if the counter cannot be read", { writableUntil: 0, rejectedLogins: () => NaN }, 5_000],
+  ["after 5 s if writers keep connecting", { writableUntil: 0, rejected: (ms) => ms }, 5_000],
+  ["after 5 s if the counter cannot be read", { writableUntil: 0, rejected: () => NaN }, 5_000],
   [
     "1.5 s after a slow failover has moved the Service",
     { writableUntil: 0, service: leavesAt(90_000) },
@@ -56,7 +52,7 @@ test.each<[string, Scenario, number]>([
   ],
   [
     "5 s after the Service has moved if writers keep connecting, even without a memory of having led",
-    { service: leavesAt(90_000), rejectedLogins: (ms) => ms },
+    { service: leavesAt(90_000), rejected: (ms) => ms },
     95_000,
   ],
   ["never while the Service routes to it", { service: () => HERE }, Infinity],

@@ -81,10 +81,8 @@ export class LateWriterGate {
   private routedUntil(): number {
     const service = this.readService();
     if (service.routes === "here") return Infinity;
-    return Math.max(
-      this.dependencies.writableUntil(),
-      service.routes === "elsewhere" ? service.since : -Infinity,
-    );
+    const leftAt = service.routes === "elsewhere" ? service.since : -Infinity;
+    return Math.max(this.dependencies.writableUntil(), leftAt);
   }
 
   private readService(): PrimaryServiceState {

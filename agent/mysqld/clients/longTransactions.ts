@@ -26,13 +26,10 @@ const DDL = /^\s*(\/\*.*?\*\/\s*)*(alter|create|optimize|repair|load)\b/is;
 export interface LongTransactionSummary {
   /** A noun phrase for messages. */
   readonly description: string;
-  /**
-   * One of the transactions is being sent to the replicas. It will finish and can no longer be rolled back.
-   */
+  /** A transaction is being sent to the replicas. It will finish and can no longer be rolled back. */
   readonly isCommitting: boolean;
 }
 
-/** The results of the two queries above and of SHOW PROCESSLIST. */
 export interface SessionActivityRows {
   readonly transactions: readonly SqlRow[];
   readonly locks: readonly SqlRow[];

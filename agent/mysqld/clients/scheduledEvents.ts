@@ -32,7 +32,6 @@ export interface ScheduledEvent extends EventName {
   readonly collation: string;
 }
 
-/** The state of an event as a primary saved it. */
 export interface SavedEventState extends EventName {
   readonly enabled: boolean;
   /**

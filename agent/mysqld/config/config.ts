@@ -31,9 +31,7 @@ export const DYNAMIC_OPTION_DEFAULTS: Readonly<Record<string, string>> = {
   binlog_expire_logs_auto_purge: "ON",
 };
 
-/**
- * Returns the defaults that the user's my.cnf does not override. A mysqld started by 0.1.0 is missing them.
- */
+/** Omits those that the user's my.cnf overrides. A mysqld started by 0.1.0 is missing them. */
 export const selectDynamicOptionDefaults = (userConfig: string): Readonly<Record<string, string>> =>
   Object.fromEntries(
     Object.entries(DYNAMIC_OPTION_DEFAULTS).filter(
@@ -218,7 +216,6 @@ export function renderMyCnf(userConfig: string, input: MyCnfInput): string {
  */
 export const SYSTEM_TIME_ZONE_FLAG = "--default-time-zone=SYSTEM";
 
-/** Makes InnoDB simulate asynchronous I/O instead of using the kernel's. */
 export const DISABLE_NATIVE_AIO_FLAG = "--innodb-use-native-aio=OFF";
 
 /**

@@ -38,7 +38,6 @@ export async function saveLastGoodConfig(datadir: string, userConfig: string): P
   await replaceFileAtomically(getFilePath(datadir), userConfig, { durability: "nothing" });
 }
 
-/** Returns the names of the options that differ between two my.cnf texts. */
 export function listChangedMysqlOptions(before: string, after: string): string[] {
   const [was, is] = [parseOptions(before), parseOptions(after)];
   return [...new Set([...was.keys(), ...is.keys()])].filter((name) => was.get(name) !== is.get(name)).sort();

@@ -21,9 +21,7 @@ const MAX_BINLOG_SIZE = "max_binlog_size";
 /** In microseconds. */
 const COMMIT_DELAY = "binlog_group_commit_sync_delay";
 
-/** How often the agent checks for logins that init_connect has aborted. */
 const LOGIN_CHECK_INTERVAL_MS = 10_000;
-/** The retry delay for options that got no response. */
 const UNANSWERED_RETRY_MS = 10_000;
 /**
  * The retry delay for rejected options. For example, a buffer pool that is being resized rejects a new size.
@@ -45,7 +43,6 @@ export class DynamicOptionManager {
   /** Overrides the user's commit delay while writes are throttled. */
   private throttleOptions: Readonly<Record<string, string>> = {};
   private readonly redoChecksums: RedoChecksumEnforcer;
-  /** Describes the logins that `init_connect` has aborted. */
   private loginFailure: string | undefined;
   /** The current `init_connect` value, and since when it has been set, in Unix milliseconds. */
   private initConnect: { readonly sql: string | undefined; readonly since: number } | undefined;

@@ -47,9 +47,7 @@ const OPERATOR_DEFAULTS: Readonly<Record<string, string>> = {
 export type DynamicOptionValues = Readonly<Record<string, string | undefined>>;
 
 export interface OptionResetInput {
-  /** The desired options. */
   readonly desiredOptions: DynamicOptionValues;
-  /** The user's my.cnf that mysqld was started with. */
   readonly startupConfig: string;
 }
 

@@ -62,14 +62,9 @@ export async function connectToMysqld(
   });
   connection.on("error", () => undefined); // A connection error also rejects the query below.
   onAccepted(connection.threadId);
-  const createTimeoutError = (): Error =>
-    new Error("mysqld accepted the agent's login but is not responding");
+  const createError = (): Error => new Error("mysqld accepted the agent's login but is not responding");
   try {
-    await withTimeout(
-      connection.query(SET_SESSION_OPTIONS_SQL),
-      MYSQL_CONNECT_TIMEOUT_MS,
-      createTimeoutError,
-    );
+    await withTimeout(connection.query(SET_SESSION_OPTIONS_SQL), MYSQL_CONNECT_TIMEOUT_MS, createError);
   } catch (error) {
     connection.destroy();
     throw error;

@@ -3,7 +3,6 @@ import { MysqlConnectionKiller } from "./kills";
 import type { SqlRow } from "./session";
 
 const PID = 7;
-/** A generous timeout, so that a slow machine does not fail the test. */
 const WAIT_OPTIONS = { timeout: 10_000 };
 const agent = (Id: number, State = "init"): SqlRow => ({ Id, User: "porpoise", Command: "Query", State });
 

@@ -27,7 +27,6 @@ const SETTLE_TIMEOUT_MS = 10_000;
 export interface ConnectionKillerDependencies {
   /** Returns undefined if mysqld is not running. */
   pid(): number | undefined;
-  /** The session that sends the KILL statements. */
   controlSession(): Pick<MysqlSession, "query">;
 }
 

@@ -5,7 +5,6 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { createTemporaryDirectory } from "../../../test/kit/temporaryDirectory";
 import { MysqlSession, QueryTimeoutError } from "./session";
 
-/** A generous timeout, so that a slow machine does not fail the test. */
 const WAIT_OPTIONS = { timeout: 10_000 };
 
 /**

@@ -130,12 +130,8 @@ export class MysqlSession {
   /** Closes the connection if it has been idle for `idleMs`. The next query reconnects. */
   closeIfIdle(idleMs: number): void {
     const { connectionPromise } = this;
-    if (
-      connectionPromise === undefined ||
-      this.pendingQueries > 0 ||
-      performance.now() - this.lastUsedAt < idleMs
-    )
-      return;
+    const isInUse = this.pendingQueries > 0 || performance.now() - this.lastUsedAt < idleMs;
+    if (connectionPromise === undefined || isInUse) return;
     this.connectionPromise = undefined;
     void connectionPromise.then(
       ({ connection }) => connection.end().catch(() => connection.destroy()),

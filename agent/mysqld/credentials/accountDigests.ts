@@ -30,7 +30,6 @@ async function computeScryptDigest(salt: string, fast: string): Promise<string> 
   return SCRYPT_PREFIX + ((await hash(fast, salt, 32, SCRYPT_COST)) as Buffer).toString("base64url");
 }
 
-/** Names the row that keeps the account's previous digest. */
 const getPreviousDigestName = (name: string): string => `before ${name}`;
 
 export const buildAccountDigestsQuery = ({ name }: Pick<ProvisionedAccountOrProcedure, "name">): string =>

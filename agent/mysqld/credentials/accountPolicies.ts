@@ -20,11 +20,9 @@ const SECRET_NOT_EXEMPT =
 
 export interface PolicyExemptAccounts {
   readonly accounts: readonly { readonly username: string; readonly host: string }[];
-  /** Whether these are the agents' own accounts. */
   readonly areAgentAccounts: boolean;
 }
 
-/** Selects the accounts that are not exempt yet. */
 export function buildNonExemptAccountsQuery({ accounts, areAgentAccounts }: PolicyExemptAccounts): string {
   const names = quoteAccountRows(accounts);
   return `SELECT user user, host host FROM mysql.user WHERE (user, host) IN (${names}) AND (${areAgentAccounts ? OWN_NOT_EXEMPT : SECRET_NOT_EXEMPT})`;

@@ -13,30 +13,24 @@ const former = [
 ];
 
 test("resets restored accounts to the Secrets' passwords and locks those that only the source cluster had", () => {
-  const statements = buildResetRestoredAccountsSql(secrets, ["localhost"], former);
-  const text = statements.join(";\n").replace(/'\$A\$005\$(\\.|[^'])*'/g, "HASH");
+  const sql = buildResetRestoredAccountsSql(secrets, ["localhost"], former);
+  const text = sql.join(";\n").replace(/'\$A\$005\$(\\.|[^'])*'/g, "HASH");
   expect(text).not.toMatch(/new/);
-  expect(statements.filter((each) => each.includes("ACCOUNT LOCK"))).toEqual([
+  expect(sql.filter((each) => each.includes("ACCOUNT LOCK"))).toEqual([
     "ALTER USER 'admin'@'localhost' ACCOUNT LOCK",
   ]);
   for (const who of ["'porpoise'@'localhost'", "'porpoise_repl'@'%'", "'root'@'localhost'", "'app'@'%'"]) {
     expect(text).toContain(`ALTER USER ${who} IDENTIFIED WITH caching_sha2_password AS HASH`);
     expect(text).toMatch(new RegExp(`${who.replace("%", "%")} DISCARD OLD PASSWORD`));
   }
-  expect(statements.at(-1)).toBe("DELETE FROM porpoise.account");
+  expect(sql.at(-1)).toBe("DELETE FROM porpoise.account");
 });
 
 test("locks the restored remote root account until the primary sets this cluster's password", () => {
   const remote = { user: "root", host: "%", remote: 1 };
   const own = { user: "root", host: "10.%", remote: 0 };
-  const statements = buildResetRestoredAccountsSql(
-    secrets,
-    ["localhost"],
-    [...former.slice(0, 2), remote, own],
-  );
-  expect(statements.filter((each) => each.includes("ACCOUNT LOCK"))).toEqual([
-    "ALTER USER 'root'@'%' ACCOUNT LOCK",
-  ]);
+  const sql = buildResetRestoredAccountsSql(secrets, ["localhost"], [...former.slice(0, 2), remote, own]);
+  expect(sql.filter((each) => each.includes("ACCOUNT LOCK"))).toEqual(["ALTER USER 'root'@'%' ACCOUNT LOCK"]);
 });
 
 test("grants nothing to an application Secret that names an agent account", () => {

@@ -47,11 +47,8 @@ async function applyPreservedAccounts(server: MysqldServer): Promise<void> {
   const { secrets, paths } = server.options;
   const query = (statement: string) => server.session("control").query(statement);
   try {
-    const statements = await loadPreservedAccountsSql({
-      query,
-      secrets: await secrets(),
-      datadir: paths.datadir,
-    });
+    const context = { query, secrets: await secrets(), datadir: paths.datadir };
+    const statements = await loadPreservedAccountsSql(context);
     if (statements.length > 0) await runUnloggedOnFencedServer(server, statements);
   } catch (cause) {
     const remedy = `To start with the accounts of the backup instead, delete ${getPreservedAccountsPath(paths)} in the pod`;

@@ -94,11 +94,8 @@ async function bootWithConfig(server: MysqldServer, userConfig: string): Promise
   await server.writeConfig(userConfig);
   await prepareLogsAfterCrash(server);
   // Save this before mysqld can write: from here on, a power loss counts as one of a running server.
-  await options.hostState.saveHost({
-    ...options.hostState.bootRecord,
-    bootId: options.bootId,
-    mayBeRunning: true,
-  });
+  const { hostState, bootId } = options;
+  await hostState.saveHost({ ...hostState.bootRecord, bootId, mayBeRunning: true });
   await markStartupPending(server);
   await startMysqldAndLogIn(server).catch(async (error: unknown) => {
     if (server.runningPid === undefined) throw error;
@@ -181,7 +178,6 @@ async function listDirectory(directory: string): Promise<string[]> {
   });
 }
 
-/** Returns the SQL that mysqld runs while it initialises a data directory. */
 export const buildFirstBootScript = (secrets: AccountSecrets): string =>
   `${[...buildFirstBootSql(secrets), ...buildTimeZoneStatements()].join(";\n")};\n`;
 

@@ -35,7 +35,6 @@ const isLoginRejected = (error: unknown): boolean => LOGIN_ERRORS.includes(getMy
  */
 const AIO_EXHAUSTED = /io_setup\(\) failed|AIO sub-system/;
 
-/** mysqld exited unexpectedly before the agent could log in. */
 export class MysqldExitedEarlyError extends Error {}
 
 export class MysqldOutOfMemoryError extends MysqldExitedEarlyError {}

@@ -34,7 +34,6 @@ export interface CorruptionMonitorDependencies {
   readonly datadir: string;
   /** @throws the server's error, also after a timeout */
   readonly query: (sql: string) => Promise<readonly SqlRow[]>;
-  /** The errors that mysqld printed before its last unexpected exit. */
   readonly lastCrash: () => { readonly at: string; readonly errors: readonly string[] } | undefined;
   readonly log: (text: string, fields?: Record<string, unknown>) => void;
 }

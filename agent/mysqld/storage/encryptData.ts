@@ -113,10 +113,7 @@ async function alterPlainData(server: MysqldServer, session: MysqlSession): Prom
   return rejected;
 }
 
-/**
- * Switches to the master key that the keyring prepared before the launch.
- * @throws KeyringUnavailableError
- */
+/** Uses the key that the keyring prepared before the launch. @throws KeyringUnavailableError */
 export async function rotateMasterKey(server: MysqldServer): Promise<void> {
   const { keyring } = server;
   if (keyring === undefined || !(await keyring.isRotationPending())) return;

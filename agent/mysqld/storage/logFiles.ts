@@ -3,7 +3,6 @@ import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { fsyncPath } from "../../../utils/fsyncPath";
 
-/** Lists the binary logs and relay logs with their index files. */
 const listReplicationLogs = async (datadir: string): Promise<string[]> =>
   (await readdir(datadir))
     .filter((name) => /^(binlog\.|relay(-.+)?\.)/.test(name) && !/\.ib[du]$/.test(name))

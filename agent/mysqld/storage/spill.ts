@@ -40,7 +40,6 @@ export interface TemporarySpaceSample {
   readonly tempTablesByConnection: BytesByConnection;
 }
 
-/** The query or connection to kill in order to free the space. */
 export interface SessionKillTarget {
   readonly id: number;
   readonly scope: "QUERY" | "CONNECTION";

@@ -31,13 +31,11 @@ export interface RowChangeEvent extends BinlogRange {
 export interface RollbackPlan {
   /** Oldest first. */
   readonly changes: readonly RowChangeEvent[];
-  /** The transactions that change no user data. */
   readonly noOpGtids: GtidSet;
   /** The first reason why the transactions cannot be rolled back, as a complete clause. */
   readonly blocker?: string | undefined;
 }
 
-/** Finds the tables whose changes cascade to other tables. */
 export const SELECT_FOREIGN_KEY_RULES_SQL =
   "SELECT CONCAT(unique_constraint_schema, '.', referenced_table_name) parent, update_rule onUpdate, delete_rule onDelete FROM information_schema.referential_constraints";
 
@@ -64,13 +62,10 @@ export async function buildRollbackPlan(
     try {
       const log = await openBinlogReader(handle, file, context.keys);
       for (let at = from; at < to;) {
-        const { type, length } = parseBinlogEventHeader(
-          await log.read(at - log.baseOffset, EVENT_HEADER_BYTES),
-        );
-        const event = await log.read(
-          at - log.baseOffset,
-          Math.min(length, isRowEventType(type) ? ROW_EVENT_HEADER_BYTES : READ_BYTES),
-        );
+        const offset = at - log.baseOffset;
+        const { type, length } = parseBinlogEventHeader(await log.read(offset, EVENT_HEADER_BYTES));
+        const limit = isRowEventType(type) ? ROW_EVENT_HEADER_BYTES : READ_BYTES;
+        const event = await log.read(offset, Math.min(length, limit));
         planner.addEvent(event, { file, from: at, to: at + length });
         at += length;
       }
@@ -121,11 +116,8 @@ export class RollbackPlanner {
   }
 
   end(): RollbackPlan {
-    return {
-      changes: this.changes,
-      noOpGtids: parseGtidSet(formatGtidList(this.noOpGtids)),
-      blocker: this.blocker,
-    };
+    const { changes, blocker } = this;
+    return { changes, noOpGtids: parseGtidSet(formatGtidList(this.noOpGtids)), blocker };
   }
 
   private onMap(event: Buffer): void {

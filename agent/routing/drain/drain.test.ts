@@ -47,19 +47,13 @@ describe("the drain before a switchover", () => {
       .flatMap(({ instance, serving }) => (serving ? instance : []))
       .join();
 
+  const healthy = { ip: "", serving: true, lagMs: 0, isReplicating: true };
   function createDrain(): SwitchoverDrain {
     const drain: SwitchoverDrain = new SwitchoverDrain({
       ...shared,
       topology: {
         member: () => state as unknown as MemberSummary,
-        readers: () =>
-          state.readers.map((instance) => ({
-            instance,
-            ip: "",
-            serving: true,
-            lagMs: 0,
-            isReplicating: true,
-          })),
+        readers: () => state.readers.map((instance) => ({ instance, ...healthy })),
       },
       target: { deletionGraceMs },
       proxies: { arePrepared: () => state.arePrepared },

@@ -69,10 +69,10 @@ export interface SuccessorWaitDependencies {
 export async function waitForSuccessor(dependencies: SuccessorWaitDependencies): Promise<string | undefined> {
   const { listCandidates, gtidsReader, maxLagMs, now } = dependencies;
   while (listAwaited(dependencies).length > 0) {
-    const targetGtids = await gtidsReader.readLocal().catch(() => undefined);
-    if (targetGtids === undefined) break;
+    const gtids = await gtidsReader.readLocal().catch(() => undefined);
+    if (gtids === undefined) break;
     const since = now();
-    const caughtUp = await waitUntilExecuted(targetGtids, dependencies);
+    const caughtUp = await waitUntilExecuted(gtids, dependencies);
     // After a long wait, the commits made in the meantime may be another backlog.
     if (now() - since <= maxLagMs) return caughtUp.length < listCandidates().length ? caughtUp[0] : undefined;
   }
@@ -88,18 +88,18 @@ function listAwaited({ listCandidates, shouldContinue }: SuccessorWaitDependenci
 }
 
 /**
- * Returns the first replicas to execute `targetGtids` with little lag, or none if there is nothing to wait
+ * Returns the first replicas to execute `gtids` with little lag, or none if there is nothing to wait
  * for.
  */
 async function waitUntilExecuted(
-  targetGtids: GtidText,
+  gtids: GtidText,
   dependencies: SuccessorWaitDependencies,
 ): Promise<string[]> {
   const { gtidsReader, preferredInstance, maxLagMs, onWaiting, now } = dependencies;
   const since = now();
   const hasCaughtUp = async ({ instance, lagMs }: SuccessorCandidate): Promise<boolean> =>
     lagMs <= maxLagMs &&
-    containsGtidSet(parseGtidSet(await gtidsReader.readPeer(instance)), parseGtidSet(targetGtids));
+    containsGtidSet(parseGtidSet(await gtidsReader.readPeer(instance)), parseGtidSet(gtids));
   for (let awaited = listAwaited(dependencies); awaited.length > 0; awaited = listAwaited(dependencies)) {
     const instances = awaited.map(({ instance }) => instance);
     const results = await Promise.all(awaited.map((one) => hasCaughtUp(one).catch(() => false)));

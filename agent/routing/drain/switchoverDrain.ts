@@ -46,7 +46,6 @@ interface SwitchoverPlan {
   readonly epoch: LeadershipEpoch;
   /** Infinite until the drain has finished. */
   expiresAt: number;
-  /** The instance that is kept out of the read endpoints. */
   withdrawnInstance?: string;
   preparesProxies?: boolean;
 }
@@ -65,7 +64,6 @@ export class SwitchoverDrain {
     return leadership === "open" && epoch === this.plan.epoch && now() < this.plan.expiresAt;
   }
 
-  /** True while pooling proxies should detach their sessions. */
   preparesProxies(): boolean {
     return this.isPlanned() && this.plan?.preparesProxies === true;
   }
@@ -84,28 +82,24 @@ export class SwitchoverDrain {
   }
 
   /**
-   * `targetToDrain` is the target, if its promotion disconnects its readers. Returns false if the leadership
+   * `to` is the target, if its promotion disconnects its readers. Returns false if the leadership
    * ended in the meantime. Never rejects, because a failed drain must not prevent the switchover.
    */
-  run(targetToDrain?: string): Promise<boolean> {
-    if (!this.isRunning()) this.currentDrain = this.drain(targetToDrain);
+  run(to?: string): Promise<boolean> {
+    if (!this.isRunning()) this.currentDrain = this.drain(to);
     return this.currentDrain;
   }
 
   /** Like `run`, for a terminating pod. Returns the instance whose readers have left, if there is one. */
-  async beforeStop(targetToDrain?: string): Promise<string | undefined> {
+  async beforeStop(to?: string): Promise<string | undefined> {
     const { target, topology } = this.dependencies;
     // If the other members are stopping too, commits are about to lose their acknowledgements.
     const shouldContinue = (): boolean => topology.readers().some(({ serving }) => serving);
-    await runWithinGracePeriod(() => this.run(targetToDrain), {
-      target,
-      minGraceMs: MIN_GRACE_MS,
-      shouldContinue,
-    });
+    await runWithinGracePeriod(() => this.run(to), { target, minGraceMs: MIN_GRACE_MS, shouldContinue });
     return this.isPlanned() ? this.plan?.withdrawnInstance : undefined;
   }
 
-  private async drain(targetToDrain: string | undefined): Promise<boolean> {
+  private async drain(to: string | undefined): Promise<boolean> {
     const { topology, proxies, hasLongTransactions, needsInsertHolds, onChange, now, log } =
       this.dependencies;
     const startedAt = now();
@@ -116,12 +110,9 @@ export class SwitchoverDrain {
     const hadLongTransactions = hasLongTransactions();
     plan.preparesProxies = !proxies.arePrepared() && !(await needsInsertHolds());
     onChange();
-    if (targetToDrain !== undefined)
-      await this.drainTarget(plan, targetToDrain).catch((error: unknown) =>
-        log.warn(
-          { to: targetToDrain, error: getErrorMessage(error) },
-          "failed to drain the switchover target",
-        ),
+    if (to !== undefined)
+      await this.drainTarget(plan, to).catch((error: unknown) =>
+        log.warn({ to, error: getErrorMessage(error) }, "failed to drain the switchover target"),
       );
     while (plan.preparesProxies && mayWait(PROXY_TIMEOUT_MS) && !proxies.arePrepared()) await sleep(POLL_MS);
     // The caller has accepted the loss of earlier work, but not of work that began during the drain.

@@ -31,7 +31,6 @@ export class ForwardedConnection {
     server.pipe(this.client);
   }
 
-  /** Starts forwarding the client's data to the server. */
   open(): void {
     if (this.server && !this.client.destroyed) this.client.pipe(this.server);
   }

@@ -38,7 +38,6 @@ async function serve(host: string, port: number, name: string): Promise<Server> 
 
 interface Client {
   readonly socket: Socket;
-  /** Returns everything that the client has received. */
   receivedText(): string;
   readonly closed: Promise<unknown>;
 }

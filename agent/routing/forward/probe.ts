@@ -1,8 +1,6 @@
 import { get } from "node:http";
 
-/**
- * Checks whether the member at `host` is a writable primary, with the probe that proxies use. Never throws.
- */
+/** Uses the same probe as the proxies. Never throws. */
 export function probeWritablePrimary(host: string, port: number, timeoutMs: number): Promise<boolean> {
   return new Promise((resolve) => {
     const request = get({ host, port, path: "/primary", agent: false, timeout: timeoutMs }, (response) => {

@@ -20,7 +20,6 @@ export interface StoredEndpointSlice {
   readonly drainingIps?: readonly string[];
   /** The addresses that an agent of an earlier release published without their node. */
   readonly ipsWithoutNode?: readonly string[];
-  /** A message for the user if the slice does not belong to this cluster. */
   readonly ownershipConflict?: string;
 }
 
@@ -52,9 +51,7 @@ export type EndpointPublishOutcome =
  */
 const MAX_CONFLICTS = 5;
 
-/**
- * Writes slices conditionally. It caches their last known state, so that a failover needs only one request.
- */
+/** Caches the slices' last known state, so that a failover needs only one request. */
 export class ConditionalSliceWriter {
   private readonly cachedSlices = new Map<PublishedServiceName, StoredEndpointSlice | undefined>();
 
@@ -121,7 +118,6 @@ export class ConditionalSliceWriter {
   }
 }
 
-/** Decides whether the request may and must overwrite the stored slice. */
 export function decideSliceWrite(
   current: StoredEndpointSlice | undefined,
   request: PublishEndpointsRequest,

@@ -14,7 +14,6 @@ let server: https.Server;
 let former: TestCertificateAuthority;
 let next: TestCertificateAuthority;
 let target: EndpointPublishTarget;
-/** The token that the server accepts. */
 let token: string;
 
 const save = (name: string, text: string) => writeFile(join(directory, name), text);

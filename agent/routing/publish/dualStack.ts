@@ -11,19 +11,15 @@ const SECOND_FAMILY_SUFFIX = ".second";
 export const toSecondFamilySliceKey = (service: PublishedServiceName): PublishedServiceName =>
   `${service}${SECOND_FAMILY_SUFFIX}`;
 
-/** The Service that a slice is for, and whether it is the second one. */
 export function parseSliceKey(service: PublishedServiceName): {
   readonly serviceName: PublishedServiceName;
   readonly isSecondFamily: boolean;
 } {
   const isSecondFamily = service.endsWith(SECOND_FAMILY_SUFFIX);
-  return {
-    serviceName: isSecondFamily ? service.slice(0, -SECOND_FAMILY_SUFFIX.length) : service,
-    isSecondFamily,
-  };
+  const serviceName = isSecondFamily ? service.slice(0, -SECOND_FAMILY_SUFFIX.length) : service;
+  return { serviceName, isSecondFamily };
 }
 
-/** The delay before retrying a pod whose addresses could not be read. */
 const RETRY_MS = 1_000;
 
 interface KnownAddress {

@@ -28,7 +28,6 @@ export interface EndpointSliceContext {
   readonly namespace: string;
   /** UID of the MySQLCluster that owns the slice, or undefined if it has not been read yet. */
   readonly clusterUid?: string;
-  /** Owners of the slice that is being replaced. */
   readonly owners?: readonly SliceOwnerReference[];
   /**
    * The address of the writing pod. It determines the IP family of a slice without endpoints, which cannot be
@@ -107,7 +106,6 @@ export function getSliceOwners(object: unknown): readonly SliceOwnerReference[] 
   return (object as { metadata?: Metadata }).metadata?.ownerReferences ?? [];
 }
 
-/** Extracts the fields that the conditional write needs. */
 export function parseEndpointSlice(object: unknown, cluster: string): StoredEndpointSlice {
   const { metadata, endpoints } = object as { metadata?: Metadata; endpoints?: Endpoint[] | null };
   const listIps = (matches: (endpoint: Endpoint) => boolean): string[] =>

@@ -19,7 +19,6 @@ const request: PublishEndpointsRequest = {
   endpoints: [self],
 };
 const context = { cluster: "shop", namespace: "retail", podIp: self.ip };
-/** Long enough for a slow machine. */
 const WAIT_OPTIONS = { timeout: 10_000 };
 
 const findConflict = (metadata: object): string | undefined =>

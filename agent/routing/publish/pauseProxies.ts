@@ -55,9 +55,7 @@ export class ProxyPauseTracker {
       if (polledAt < this.now() - PROXY_EXPIRY_MS) this.proxies.delete(name);
   }
 
-  /**
-   * Waits up to `limitMs` for all proxies to pause their clients. Returns false if there are no such proxies.
-   */
+  /** Returns false if there are no proxies that can pause their clients. */
   async waitUntilPaused(limitMs: number): Promise<boolean> {
     this.removeExpired();
     if (this.proxies.size === 0) return false;

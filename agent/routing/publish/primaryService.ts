@@ -30,7 +30,6 @@ export interface PrimaryServiceWatcherOptions {
   readonly log: AgentLogger;
 }
 
-/** How long the direct read may take before the peers are asked. */
 const PEER_FALLBACK_DELAY_MS = 500;
 /** A new agent keeps readers waiting no longer than this for its first read. */
 const FIRST_READ_TIMEOUT_MS = 2_000;
@@ -42,7 +41,6 @@ const READ_INTERVALS_MS = { close: 0, steady: 1_000, rare: 5_000 };
 
 export interface PrimaryServiceReadInput {
   readonly state: PrimaryServiceState;
-  /** This agent has read the Service at least once. */
   readonly hasRead: boolean;
   /** With `group.writers: all`, the Service is meant to route to members other than the leader. */
   readonly isMultiPrimary: boolean;

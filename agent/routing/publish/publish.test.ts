@@ -31,7 +31,6 @@ const request = (term: number, ip = self.ip): PublishEndpointsRequest => ({
 });
 const tuning = computeElectionTuning({ heartbeatMs: 150, electionTimeoutMs: 1000 }, true);
 const voters = ["shop-0.a", "shop-1.b", "shop-2.c"];
-/** Long enough for a slow machine. */
 const WAIT_OPTIONS = { timeout: 10_000 };
 
 const peer = (id: string, change: Partial<PeerProgress["health"]> = {}, lastReplyAt = 1000): PeerProgress =>
@@ -140,7 +139,6 @@ describe("conditional EndpointSlice writes", () => {
 
 interface Fixture {
   state: RaftState;
-  /** How many milliseconds the publisher's clock is ahead of the real one. */
   clockOffsetMs: number;
   readonly logMessages: string[];
   readonly contactedPeers: string[];

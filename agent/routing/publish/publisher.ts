@@ -54,9 +54,7 @@ export interface EndpointPublisherOptions {
   ) => Promise<EndpointPublishOutcome>;
   /** Is told whenever the primary Service may have begun to route to this member. */
   readonly primaryService?: Pick<PrimaryServiceWatcher, "trackWrite" | "recordRoutesHere">;
-  /**
-   * The interval between reads of the slices, which keep the connection alive and revert changes by others.
-   */
+  /** Reading the slices keeps the connection alive and reverts changes by others. */
   readonly refreshIntervalMs?: number;
 }
 
@@ -107,25 +105,20 @@ class TargetPublisher implements EndpointPublisher {
   private readonly writer: ConditionalSliceWriter;
   /** One reconciler for the replicas and one per pool, so that a failing slice does not delay the others. */
   private readonly sliceReconcilers = new Map<string, ValueReconciler<PublishEndpointsRequest>>();
-  /** The ready and draining endpoints that were last requested for each read Service. */
   private readonly requestedEndpoints = new Map<string, readonly PublishedEndpoint[]>();
   private readonly roleReconciler: ValueReconciler<MemberRole>;
   private readonly secondAddresses: DualStackAddressCache;
   private readonly refreshTimer: NodeJS.Timeout;
   private publishingTerm: LeadershipEpoch | undefined;
-  /** The last term that the primary's slice was written for. */
   private writtenTerm: LeadershipEpoch | undefined;
-  /** The addresses most recently requested for the primary's slice. */
   private writerAddresses: readonly string[] = [];
   private lastWriteError: { readonly term: LeadershipEpoch; readonly reason: string } | undefined;
   private prewrittenTerm: LeadershipEpoch | undefined;
   private publicationCount = 0;
-  /** The last term in which this member became writable, and when. */
   private writableSince: { readonly term: LeadershipEpoch; readonly at: number } | undefined;
   private candidacyTerm: LeadershipEpoch | undefined;
   /** An ownership conflict is logged on every attempt, but recorded as an event only once. */
   private readonly reportedConflicts = new Set<string>();
-  /** When this member last changed a Service's endpoints. */
   private changedAt = -Infinity;
   private closed = false;
 
@@ -267,11 +260,8 @@ class TargetPublisher implements EndpointPublisher {
     this.syncSecondFamily("primary", member.epoch, this.primaryEndpoints());
     const responding = [self, ...health.readers];
     for (const [service, endpoints] of services) {
-      const draining = selectDrainingEndpoints(
-        this.requestedEndpoints.get(service) ?? [],
-        endpoints,
-        responding,
-      );
+      const previous = this.requestedEndpoints.get(service) ?? [];
+      const draining = selectDrainingEndpoints(previous, endpoints, responding);
       this.requestedEndpoints.set(service, [...endpoints, ...draining]);
       this.getReconciler(service).setDesired({ service, ...writerIdentity, endpoints, draining });
       this.syncSecondFamily(service, member.epoch, endpoints, draining);
@@ -458,7 +448,6 @@ function describeFailure(outcome: EndpointPublishOutcome): string | undefined {
   return `the EndpointSlice was written by the primary of term ${outcome.term}${clusterSuffix}`;
 }
 
-/** Returns the request fields that identify the leader and its cluster. */
 const identifyWriter = ({ epoch, id, clusterId, formerClusterIds }: MemberSummary) => ({
   term: epoch,
   leader: id,

@@ -30,7 +30,6 @@ export interface ProxyRouteNotifierOptions {
 export interface RoutePollOptions {
   /** The name of a proxy that can pause its clients (pauseProxies.ts). */
   readonly proxyName?: string | undefined;
-  /** The proxy needs more time before the planned switchover. */
   readonly isPreparing?: boolean;
   readonly longPollMs?: number;
 }

@@ -32,75 +32,71 @@ const buildReaders = (peers: readonly PeerProgress[], term = TERM): readonly Rea
   );
 
 describe("the replicas Service", () => {
-  type Case = Partial<ReplicaEndpointsInput> & {
-    name: string;
-    peers: PeerProgress[];
-    expectedInstances: string[];
-  };
+  type Case = Partial<ReplicaEndpointsInput> & { name: string; peers: PeerProgress[]; expected: string[] };
   const cases: Case[] = [
     {
       name: "excludes an instance that is being removed",
       peers: [peer("shop-1.b"), peer("shop-2.c")],
       desiredInstances: ["shop-0", "shop-1"],
-      expectedInstances: ["shop-1"],
+      expected: ["shop-1"],
     },
     {
       name: "includes all healthy replicas",
       peers: [peer("shop-2.c"), peer("shop-1.b")],
-      expectedInstances: ["shop-1", "shop-2"],
+      expected: ["shop-1", "shop-2"],
     },
     {
       name: "excludes a replica above the lag limit",
       peers: [peer("shop-1.b", { lagMs: 10_001 }), peer("shop-2.c", { lagMs: 10_000 })],
-      expectedInstances: ["shop-2"],
+      expected: ["shop-2"],
     },
     {
       name: "excludes a replica with unknown lag",
       peers: [peer("shop-1.b", { lagMs: Infinity })],
       usePrimary: "never",
-      expectedInstances: [],
+      expected: [],
     },
     {
       name: "excludes a replica that is not serving (I9)",
       peers: [peer("shop-1.b", { serving: false })],
       usePrimary: "never",
-      expectedInstances: [],
+      expected: [],
     },
     {
       name: "excludes an unresponsive replica",
       peers: [peer("shop-1.b", {}, -1500)],
       usePrimary: "never",
-      expectedInstances: [],
+      expected: [],
     },
     {
       name: "excludes a replica without an address",
       peers: [peer("shop-1.b", { address: "" })],
       usePrimary: "never",
-      expectedInstances: [],
+      expected: [],
     },
     {
       name: "does not fall back to the primary while a replica is serving",
       peers: [peer("shop-1.b")],
       usePrimary: "fallback",
-      expectedInstances: ["shop-1"],
+      expected: ["shop-1"],
     },
     {
       name: "falls back to the primary if no replica is serving",
       peers: [],
       usePrimary: "fallback",
-      expectedInstances: ["shop-0"],
+      expected: ["shop-0"],
     },
     {
       name: "includes the primary with usePrimary: always",
       peers: [peer("shop-1.b")],
       usePrimary: "always",
-      expectedInstances: ["shop-0", "shop-1"],
+      expected: ["shop-0", "shop-1"],
     },
   ];
-  test.each(cases)("$name", ({ peers, usePrimary = "fallback", desiredInstances, expectedInstances }) => {
+  test.each(cases)("$name", ({ peers, usePrimary = "fallback", desiredInstances, expected }) => {
     const input = { readers: buildReaders(peers), self, maxLagMs: 10_000, usePrimary };
     expect(selectReplicaEndpoints({ ...input, desiredInstances }).map(({ instance }) => instance)).toEqual(
-      expectedInstances,
+      expected,
     );
   });
 });
@@ -110,7 +106,7 @@ describe("a read replica pool's Service", () => {
     name: string;
     members: DesiredMember[];
     peers: PeerProgress[];
-    expectedInstances: Record<string, string[]>;
+    expected: Record<string, string[]>;
   }[] = [
     {
       name: "includes only the pool's own healthy members",
@@ -120,26 +116,26 @@ describe("a read replica pool's Service", () => {
         { name: "shop-us-0", role: "learner", pool: "us" },
       ],
       peers: [peer("shop-1.b"), peer("shop-eu-0.x"), peer("shop-us-0.y", { lagMs: 10_001 })],
-      expectedInstances: { eu: ["shop-eu-0"], us: [] },
+      expected: { eu: ["shop-eu-0"], us: [] },
     },
     {
       name: "includes a delayed replica as long as it replicates from this leader",
       members: [{ name: "shop-old-0", role: "learner", pool: "old", delayMs: 3_600_000 }],
       peers: [peer("shop-old-0.x", { serving: false, lagMs: 3_600_000 })],
-      expectedInstances: { old: ["shop-old-0"] },
+      expected: { old: ["shop-old-0"] },
     },
     {
       name: "excludes an unresponsive member",
       members: [{ name: "shop-eu-0", role: "learner", pool: "eu" }],
       peers: [peer("shop-eu-0.x", {}, -1500)],
-      expectedInstances: { eu: [] },
+      expected: { eu: [] },
     },
   ];
-  test.each(cases)("$name", ({ members, peers, expectedInstances }) => {
+  test.each(cases)("$name", ({ members, peers, expected }) => {
     const poolsIn = (term: number) =>
       selectPoolEndpoints({ readers: buildReaders(peers, term), members, maxLagMs: 10_000 });
     const named = [...poolsIn(TERM)].map(([pool, list]) => [pool, list.map((one) => one.instance)]);
-    expect(Object.fromEntries(named)).toEqual(expectedInstances);
+    expect(Object.fromEntries(named)).toEqual(expected);
     const elsewhere = poolsIn(TERM + 1);
     if (members.some(({ delayMs }) => delayMs)) expect([...elsewhere.values()].flat()).toEqual([]);
   });

@@ -26,9 +26,7 @@ export function selectReplicaEndpoints(input: ReplicaEndpointsInput): readonly P
   return [...all].sort((a, b) => (a.instance < b.instance ? -1 : 1));
 }
 
-/**
- * Returns the endpoints of `<cluster>-primary`: the leader and, with `group.writers: all`, the other writers.
- */
+/** Returns the leader and, with `group.writers: all`, the other writers. */
 export function selectPrimaryEndpoints(
   self: PublishedEndpoint,
   intent: ClusterIntent | undefined,

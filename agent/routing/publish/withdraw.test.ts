@@ -29,12 +29,8 @@ beforeEach(() => {
       if (writeError !== undefined) return Promise.reject(new Error(writeError));
       if (stored.get(request.service)?.version !== before) return Promise.resolve("conflict" as const);
       const ips = request.endpoints.map(({ ip }) => ip);
-      const slice = {
-        term: request.term,
-        clusterId: request.clusterId,
-        version: String((version += 1)),
-        ips,
-      };
+      version += 1;
+      const slice = { term: request.term, clusterId: request.clusterId, version: String(version), ips };
       stored.set(request.service, slice);
       return Promise.resolve(slice);
     },

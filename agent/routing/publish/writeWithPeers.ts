@@ -12,11 +12,9 @@ export interface PeerAssistedWriteOptions {
    * Sends the request to all peers concurrently, so that a dead one causes no delay. The promises may reject.
    */
   readonly writeViaPeers: () => readonly Promise<EndpointPublishOutcome>[];
-  /** Returns false once the write is no longer needed. */
   readonly isStillNeeded: () => boolean;
 }
 
-/** How long the direct write may take before the peers are used. */
 const PEER_FALLBACK_DELAY_MS = 500;
 const RETRY_BACKOFF = { initialMs: 100, maxMs: 500 };
 

@@ -12,6 +12,7 @@ import { matchesPasswordHash } from "../../../../api/mysql/passwordHash";
 import type { MysqlCredentials as Login } from "../../../mysqld/options";
 import type { MysqldServer } from "../../../mysqld/server";
 import { ER_ACCESS_DENIED, getMysqlErrorNumber, type SqlRow } from "../../../mysqld/connections/session";
+import { groupBy } from "../../../runtime/groupBy";
 import {
   parseCacheWarmingAccount,
   planCacheWarmingLogins,
@@ -23,12 +24,6 @@ import {
   type CacheWarmingLogin,
 } from "./planLogins";
 import { logInToWarmCache, type MysqlLoginTransport } from "./login";
-
-/** Receives the passwords of accounts that must be able to log in without TLS. */
-export interface AuthCacheWarmerPort {
-  /** Adds passwords, keyed by hash, and returns how many are now known. */
-  addPasswords(passwords: Readonly<Record<string, string>>): number;
-}
 
 const QUERY_TIMEOUT_MS = 10_000;
 /**
@@ -53,7 +48,6 @@ interface KnownPassword {
   readonly password: string;
   /** When the password arrived. All times in this file are monotonic milliseconds. */
   readonly receivedAt: number;
-  /** True if an account has this password. */
   isUsed: boolean;
 }
 
@@ -63,32 +57,10 @@ const createKnownPassword = (password: string): KnownPassword => ({
   isUsed: false,
 });
 
-function groupByUser(accounts: readonly CacheWarmingAccount[]): Iterable<readonly CacheWarmingAccount[]> {
-  const all = new Map<string, CacheWarmingAccount[]>();
-  for (const one of accounts) {
-    const own = all.get(one.user);
-    if (own) own.push(one);
-    else all.set(one.user, [one]);
-  }
-  return all.values();
-}
-
-/**
- * Keeps the cache warm for the agent's lifetime. `isResponsive` reports whether mysqld can be queried.
- * Returns the function that adds passwords.
- */
-export function startAuthCacheWarmer(
-  server: MysqldServer,
-  isResponsive: () => boolean,
-): AuthCacheWarmerPort["addPasswords"] {
-  const logins = new AuthCacheWarmer(server, isResponsive);
-  return (passwords) => logins.addPasswords(passwords);
-}
-
-class AuthCacheWarmer {
+/** Keeps the cache warm for the agent's lifetime. `isResponsive` reports whether mysqld can be queried. */
+export class AuthCacheWarmer {
   /** Keyed by the hash that the controller computed. */
   private readonly passwords = new Map<string, KnownPassword>();
-  /** The logins that are in mysqld's cache, by key. */
   private readonly cachedLogins = new Map<string, CacheWarmingLogin>();
   /** The keys of rejected logins. Retrying them could lock the account. */
   private readonly rejectedLogins = new Set<string>();
@@ -106,6 +78,7 @@ class AuthCacheWarmer {
     setInterval(() => void this.poll(), server.limits.secretPollMs).unref();
   }
 
+  /** Adds passwords, keyed by hash, of accounts that log in without TLS. Returns how many are now known. */
   addPasswords(passwords: Readonly<Record<string, string>>): number {
     const entries = Object.entries(passwords);
     for (const [hash, password] of entries) this.passwords.set(hash, createKnownPassword(password));
@@ -190,7 +163,7 @@ class AuthCacheWarmer {
     const findPassword = ({ user }: CacheWarmingAccount, hash: string): string | undefined =>
       this.passwords.get(hash)?.password ?? this.findSecretPassword([app, root], user, hash);
     const due: CacheWarmingLogin[] = [];
-    for (const [at, namesakes] of [...groupByUser(accounts)].entries()) {
+    for (const [at, namesakes] of groupBy(accounts, ({ user }) => user).entries()) {
       due.push(...planCacheWarmingLogins(namesakes, findPassword));
       if (at % YIELD_EVERY_USERS === 0) await new Promise((next) => setImmediate(next));
     }
@@ -241,10 +214,7 @@ class AuthCacheWarmer {
     return accounts;
   }
 
-  /**
-   * Logs in sequentially, newest password first, so that neither mysqld nor the agent is kept from other
-   * work.
-   */
+  /** Sequential, newest password first, so that neither mysqld nor the agent is kept from other work. */
   private async performLogins(due: readonly CacheWarmingLogin[]): Promise<void> {
     const { pid, passwordsReceivedAt } = this;
     for (const [at, one] of due.entries()) {
@@ -268,10 +238,8 @@ class AuthCacheWarmer {
 
   /** Returns undefined if the account's password has changed. */
   private async logIn(due: CacheWarmingLogin): Promise<boolean | undefined> {
-    const matchingRows = await this.server
-      .session("logins")
-      .query(buildHasPasswordHashSql(due), QUERY_TIMEOUT_MS);
-    if (matchingRows.length === 0) return undefined;
+    const rows = await this.server.session("logins").query(buildHasPasswordHashSql(due), QUERY_TIMEOUT_MS);
+    if (rows.length === 0) return undefined;
     return logInToWarmCache(due, this.getTransport(due), (id) =>
       this.server.auditExclusions.add(id, due.user),
     );

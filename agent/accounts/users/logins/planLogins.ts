@@ -7,10 +7,7 @@ import type { SqlRow } from "../../../mysqld/connections/session";
 /** The rows for one page of accounts must fit into the agent's memory. */
 export const ACCOUNT_PAGE_SIZE = 1_000;
 
-/**
- * Returns one row that changes whenever an account may need a new login. It is cheap even for thousands of
- * accounts.
- */
+/** Changes whenever an account may need a new login. It is cheap even for thousands of accounts. */
 export const SELECT_ACCOUNTS_CHECKSUM_SQL = `SELECT COUNT(*) accounts, BIT_XOR(CRC32(CONCAT_WS('\\n', Host, User, authentication_string,
   IFNULL(User_attributes, ''), account_locked, password_expired, ssl_type))) content,
   @@global.require_secure_transport secure FROM mysql.user`;
