@@ -1,4 +1,3 @@
-/** Checks the size and contents of the plugin's bundle. */
 import { build } from "esbuild";
 import { expect, test } from "vitest";
 import { buildConsolePageDefine } from "../console/bundle";

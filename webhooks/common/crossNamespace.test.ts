@@ -33,32 +33,28 @@ const buildDenial = (path: string, got: string, remedy: string): string =>
 const scope = (got: string): string =>
   buildDenial("grants[0].scope", got, "Limit the scope to application databases");
 
-const PRIVILEGED_REQUESTS: { kind?: string; spec: object; expectedMessage: string }[] = [
-  { spec: preset("*.*", "admin"), expectedMessage: scope("*.*") },
-  { spec: preset("*.*", "readOnly"), expectedMessage: scope("*.*") },
-  { spec: grant("*.*", "PROCESS", "CREATE USER"), expectedMessage: scope("*.*") },
-  { spec: preset("%.*", "readOnly"), expectedMessage: scope("%.*") },
-  { spec: preset("mysql.user", "readOnly"), expectedMessage: scope("mysql.user") },
-  { spec: grant("s%.*", "CREATE VIEW"), expectedMessage: scope("s%.*") },
+const PRIVILEGED_REQUESTS: { kind?: string; spec: object; expected: string }[] = [
+  { spec: preset("*.*", "admin"), expected: scope("*.*") },
+  { spec: preset("*.*", "readOnly"), expected: scope("*.*") },
+  { spec: grant("*.*", "PROCESS", "CREATE USER"), expected: scope("*.*") },
+  { spec: preset("%.*", "readOnly"), expected: scope("%.*") },
+  { spec: preset("mysql.user", "readOnly"), expected: scope("mysql.user") },
+  { spec: grant("s%.*", "CREATE VIEW"), expected: scope("s%.*") },
   {
     spec: { roles: ["dba"] },
-    expectedMessage: buildDenial("roles[0]", "dba", "List the role's privileges in spec.grants"),
+    expected: buildDenial("roles[0]", "dba", "List the role's privileges in spec.grants"),
   },
-  { spec: { adopt: true }, expectedMessage: buildDenial("adopt", "true", "Remove it") },
-  {
-    kind: "MySQLDatabase",
-    spec: { adopt: true },
-    expectedMessage: buildDenial("adopt", "true", "Remove it"),
-  },
+  { spec: { adopt: true }, expected: buildDenial("adopt", "true", "Remove it") },
+  { kind: "MySQLDatabase", spec: { adopt: true }, expected: buildDenial("adopt", "true", "Remove it") },
 ];
 
-describe.each(PRIVILEGED_REQUESTS)("$expectedMessage", ({ kind = "MySQLUser", spec, expectedMessage }) => {
+describe.each(PRIVILEGED_REQUESTS)("$expected", ({ kind = "MySQLUser", spec, expected }) => {
   const next = buildTenantResource(kind, spec);
   const review = (reader = admitted, object = next, previous?: PorpoiseResource) =>
     getAdmissionMessages(selectHandlers(kind), object, { reader, ...(previous && { previous }) });
 
   test("is rejected except in a trusted namespace or the cluster's own", async () => {
-    expect(await review()).toEqual([expectedMessage]);
+    expect(await review()).toEqual([expected]);
     expect(await review(trusted)).toEqual([]);
     const home = buildSampleResource({
       kind,
@@ -78,14 +74,14 @@ describe.each(PRIVILEGED_REQUESTS)("$expectedMessage", ({ kind = "MySQLUser", sp
       status,
     });
     expect(await review(admitted, stored)).toEqual([]);
-    expect(await review(admitted, { ...stored, status: { phase: "Pending" } })).toEqual([expectedMessage]);
+    expect(await review(admitted, { ...stored, status: { phase: "Pending" } })).toEqual([expected]);
   });
 
   test("is accepted only on creation while the cluster is unknown, leaving the decision to the controller", async () => {
     for (const reader of [unavailableReader, createFakeReader()]) {
       const problems = await getAdmissionMessages(selectHandlers(kind), next, { reader });
       expect(problems.filter((line) => !line.startsWith("advice: "))).toEqual([]);
-      expect(await review(reader, next, buildTenantResource(kind, {}))).toContain(expectedMessage);
+      expect(await review(reader, next, buildTenantResource(kind, {}))).toContain(expected);
     }
   });
 });

@@ -12,32 +12,34 @@ import {
 import { trimForAdmissionCache } from "../common/watchCache";
 import { backupAdmission } from "./admission";
 
+const admit = getAdmissionMessages.bind(undefined, backupAdmission);
+const admitDeletion = getDeletionMessages.bind(undefined, backupAdmission);
 const backup = (spec: Omit<Partial<MySQLBackupSpec>, "cluster"> = {}, name = "nightly", status?: object) =>
   buildSampleResource({
     kind: "MySQLBackup",
     spec: { cluster: "shop", ...spec },
     metadata: { name },
-    ...(status && { status }),
+    status,
   });
 const SUCCEEDED = { phase: "Succeeded", path: "nightly", location: "s3://shop-mysql/nightly" };
 
 test("warns if the named store does not exist", async () => {
-  expect(await getAdmissionMessages(backupAdmission, backup({ store: "main" }))).toEqual([
+  expect(await admit(backup({ store: "main" }))).toEqual([
     "advice: store main of cluster shop does not exist. Porpoise will wait until it is created.",
   ]);
   const reader = createFakeReader(buildRetailCluster({ backup: { stores: [{ name: "main" }] } }));
-  expect(await getAdmissionMessages(backupAdmission, backup({ store: "main" }), { reader })).toEqual([]);
-  expect(await getAdmissionMessages(backupAdmission, backup(), { reader })).toEqual([]);
+  expect(await admit(backup({ store: "main" }), { reader })).toEqual([]);
+  expect(await admit(backup(), { reader })).toEqual([]);
 });
 
 test("warns if the cluster has no backup store", async () => {
-  expect(await getAdmissionMessages(backupAdmission, backup())).toEqual([
+  expect(await admit(backup())).toEqual([
     "advice: the default backup store of cluster shop does not exist. Porpoise will wait until it is created.",
   ]);
 });
 
 test("rejects a custom backup path", async () => {
-  expect(await getAdmissionMessages(backupAdmission, backup({ path: "shop/monday" }))).toContain(
+  expect(await admit(backup({ path: "shop/monday" }))).toContain(
     "spec.path: not supported yet; got shop/monday. Remove it.",
   );
 });
@@ -62,14 +64,14 @@ describe("scratch volume", () => {
       storageClass("keep", "Retain"),
       storageClass("cold", "Delete", "sc1"),
     );
-    expect(await getAdmissionMessages(backupAdmission, backup(), { reader })).toEqual([
+    expect(await admit(backup(), { reader })).toEqual([
       "advice: StorageClass keep has reclaim policy Retain, so every backup leaves its scratch volume behind. Set the cluster's spec.backup.scratch.storageClass.",
     ]);
   });
 
   test("does not warn if an equivalent StorageClass deletes volumes", async () => {
     const reader = createFakeReader(retaining, storageClass("keep", "Retain"), storageClass("gp3", "Delete"));
-    expect(await getAdmissionMessages(backupAdmission, backup(), { reader })).toEqual([]);
+    expect(await admit(backup(), { reader })).toEqual([]);
   });
 });
 
@@ -81,7 +83,7 @@ test("returns only the access error to a disallowed namespace", async () => {
     metadata: { name: "x" },
   });
   const reader = createFakeReader(buildPlatformCluster([]));
-  expect(await getAdmissionMessages(backupAdmission, foreign, { reader })).toEqual([
+  expect(await admit(foreign, { reader })).toEqual([
     expect.stringMatching(/^spec\.clusterNamespace: .*allowedNamespaces/),
   ]);
   const good = buildSampleResource({
@@ -90,7 +92,7 @@ test("returns only the access error to a disallowed namespace", async () => {
     metadata: { name: "x" },
     status: SUCCEEDED,
   });
-  expect(await getDeletionMessages(backupAdmission, good, reader)).toEqual([
+  expect(await admitDeletion(good, reader)).toEqual([
     "plan: delete: x and its data at s3://shop-mysql/nightly",
   ]);
 });
@@ -100,13 +102,7 @@ describe("deletion", () => {
 
   test("warns when the last backup is deleted", async () => {
     const running = backup({}, "running", { phase: "Running" });
-    expect(
-      await getDeletionMessages(
-        backupAdmission,
-        deleted,
-        createFakeReader(buildRetailCluster(), deleted, running),
-      ),
-    ).toEqual([
+    expect(await admitDeletion(deleted, createFakeReader(buildRetailCluster(), deleted, running))).toEqual([
       "advice: nightly is the last backup of shop. After this deletion, the cluster cannot be restored.",
       "plan: delete: nightly and its data at s3://shop-mysql/nightly",
     ]);
@@ -114,13 +110,9 @@ describe("deletion", () => {
 
   test("shows only the plan when another backup remains", async () => {
     const other = backup({}, "weekly", SUCCEEDED);
-    expect(
-      await getDeletionMessages(
-        backupAdmission,
-        deleted,
-        createFakeReader(buildRetailCluster(), deleted, other),
-      ),
-    ).toEqual(["plan: delete: nightly and its data at s3://shop-mysql/nightly"]);
+    expect(await admitDeletion(deleted, createFakeReader(buildRetailCluster(), deleted, other))).toEqual([
+      "plan: delete: nightly and its data at s3://shop-mysql/nightly",
+    ]);
   });
 
   const differential = backup({}, "monday", {
@@ -131,27 +123,27 @@ describe("deletion", () => {
 
   test("reports that a base waits for its differential backups", async () => {
     const reader = createFakeReader(buildRetailCluster(), deleted, trimForAdmissionCache(differential));
-    expect(await getDeletionMessages(backupAdmission, deleted, reader)).toEqual([
+    expect(await admitDeletion(deleted, reader)).toEqual([
       "advice: nightly is the base of differential backup monday.",
       "plan: delete, once no differential backup needs it: nightly and its data",
     ]);
   });
 
   test("warns that a retained differential backup also retains its base", async () => {
-    expect(await getDeletionMessages(backupAdmission, differential, unavailableReader)).toContain(
+    expect(await admitDeletion(differential, unavailableReader)).toContain(
       "advice: The data of its base, nightly, also stays in the store until you delete both manually.",
     );
   });
 
   test("reports that retained data is kept", async () => {
     const kept = backup({}, "nightly", SUCCEEDED);
-    expect(
-      await getDeletionMessages(backupAdmission, kept, createFakeReader(buildRetailCluster(), kept)),
-    ).toEqual(["plan: delete: nightly; its data is kept at s3://shop-mysql/nightly"]);
+    expect(await admitDeletion(kept, createFakeReader(buildRetailCluster(), kept))).toEqual([
+      "plan: delete: nightly; its data is kept at s3://shop-mysql/nightly",
+    ]);
   });
 
   test("omits the last-backup warning when other backups cannot be read", async () => {
-    expect(await getDeletionMessages(backupAdmission, deleted, unavailableReader)).toEqual([
+    expect(await admitDeletion(deleted, unavailableReader)).toEqual([
       "plan: delete: nightly and its data at s3://shop-mysql/nightly",
     ]);
   });

@@ -9,6 +9,7 @@ import {
 } from "../../test/samples/webhookResources";
 import { backupScheduleAdmission } from "./admission";
 
+const admit = getAdmissionMessages.bind(undefined, backupScheduleAdmission);
 const schedule = (spec: Partial<MySQLBackupScheduleSpec> = {}) =>
   buildSampleResource({
     kind: "MySQLBackupSchedule",
@@ -18,29 +19,22 @@ const schedule = (spec: Partial<MySQLBackupScheduleSpec> = {}) =>
 const reader = createFakeReader(buildRetailCluster({ backup: { stores: [{ name: "main" }] } }));
 
 test("rejects an unknown time zone", async () => {
-  expect(
-    await getAdmissionMessages(backupScheduleAdmission, schedule({ timeZone: "Europe/Berlim" }), { reader }),
-  ).toEqual(["spec.timeZone: unknown time zone; got Europe/Berlim. Use a value such as Europe/Berlin."]);
-  expect(
-    await getAdmissionMessages(backupScheduleAdmission, schedule({ timeZone: "Europe/Berlin" }), { reader }),
-  ).toEqual([]);
+  expect(await admit(schedule({ timeZone: "Europe/Berlim" }), { reader })).toEqual([
+    "spec.timeZone: unknown time zone; got Europe/Berlim. Use a value such as Europe/Berlin.",
+  ]);
+  expect(await admit(schedule({ timeZone: "Europe/Berlin" }), { reader })).toEqual([]);
 });
 
 test.each([
   ["differential", [expect.stringContaining("never renews the full backup")]],
   ["auto", []],
 ] as const)("advises on a schedule of type %s only if it takes no full backups", async (type, expected) => {
-  expect(
-    await getAdmissionMessages(backupScheduleAdmission, schedule({ template: { type } }), { reader }),
-  ).toEqual(expected);
+  expect(await admit(schedule({ template: { type } }), { reader })).toEqual(expected);
 });
 
 describe("cron expression", () => {
   const review = (spec: Partial<MySQLBackupScheduleSpec>, previous?: Partial<MySQLBackupScheduleSpec>) =>
-    getAdmissionMessages(backupScheduleAdmission, schedule(spec), {
-      reader,
-      ...(previous && { previous: schedule(previous) }),
-    });
+    admit(schedule(spec), { reader, previous: previous && schedule(previous) });
 
   test.each([
     ["*/90 * * * *", "steps cannot be greater than maximum value of part (60)"],
@@ -87,11 +81,9 @@ describe("cron expression", () => {
 });
 
 test("warns if the template's store does not exist", async () => {
-  expect(
-    await getAdmissionMessages(backupScheduleAdmission, schedule({ template: { store: "away" } }), {
-      reader,
-    }),
-  ).toEqual(["advice: store away of cluster shop does not exist. Porpoise will wait until it is created."]);
+  expect(await admit(schedule({ template: { store: "away" } }), { reader })).toEqual([
+    "advice: store away of cluster shop does not exist. Porpoise will wait until it is created.",
+  ]);
 });
 
 test("reports that deleting a schedule keeps its backups", async () => {

@@ -39,10 +39,8 @@ test.each([
 ])(
   "the plan for changing allowedNamespaces from %j to %j names the approvals that end",
   async (before, after, clusters, ending) => {
-    const [previous, next] = [
-      buildShopCluster({ allowedNamespaces: before }),
-      buildShopCluster({ allowedNamespaces: after }),
-    ];
+    const previous = buildShopCluster({ allowedNamespaces: before });
+    const next = buildShopCluster({ allowedNamespaces: after });
     const problems = await clusterAdmission.review(next, previous, createReader(clusters));
     expect(problems.map(({ message }) => message).filter((line) => line.includes("approval"))).toEqual(
       ending === undefined ? [] : [`approvals that end: ${ending}`, expect.stringMatching(/^irreversible: /)],

@@ -48,10 +48,6 @@ test.each<[string, MySQLClusterSpec | undefined, MySQLClusterSpec, readonly stri
     ["advice: binary logs may be deleted before they are archived. Use an interval of 15m or less."],
   ],
 ])("describes the effect on archiving of %s", (_, before, after, expected) => {
-  const previous = before && buildShopCluster(before);
-  expect(
-    formatAdmissionWarnings(
-      reviewArchiveChange({ next: buildShopCluster(after), ...(previous && { previous }), facts: {} }),
-    ),
-  ).toEqual(expected);
+  const change = { next: buildShopCluster(after), previous: before && buildShopCluster(before), facts: {} };
+  expect(formatAdmissionWarnings(reviewArchiveChange(change))).toEqual(expected);
 });

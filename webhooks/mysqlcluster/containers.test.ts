@@ -1,4 +1,3 @@
-/** Tests the validation of user-supplied containers and volumes. */
 import { expect, test } from "vitest";
 import { buildMemberPodTemplate } from "../../capabilities/scaling/instances/pod";
 import { resolveClusterForGroup } from "../../capabilities/core/cluster/cluster";

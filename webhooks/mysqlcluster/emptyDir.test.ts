@@ -126,12 +126,11 @@ test.each([
   ["8.0.33", "8.0.36", false],
   ["8.0", "8.0", true],
 ])("checks an upgrade from %s to %s with emptyDir (accepted: %s)", (before, after, isAccepted) => {
-  const buildCluster = (version: string) => buildShopCluster(withEmptyDir({ version }));
-  const messages = validateEmptyDir({
-    next: buildCluster(after),
-    previous: buildCluster(before),
-    facts: {},
-  }).map(formatValidationProblem);
+  const messages = runRule(
+    validateEmptyDir,
+    withEmptyDir({ version: after }),
+    withEmptyDir({ version: before }),
+  );
   const problem =
     "with storage.emptyDir, new pods must clone their data, which is not possible between these versions";
   const refusal = `spec.version: ${problem}; got ${before} -> ${after}. Create a replica cluster (replicaOf) and promote it.`;

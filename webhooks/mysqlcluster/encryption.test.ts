@@ -25,16 +25,11 @@ test("warns that dumps and binary logs are unencrypted without backup.encryption
 });
 
 test("rejects options that would disable encryption", () => {
-  expect(
-    runRule(validateEncryptionOptions, { encryption, config: { "default-table-encryption": false } }),
-  ).toEqual([
+  const validate = (spec: MySQLClusterSpec) => runRule(validateEncryptionOptions, spec);
+  expect(validate({ encryption, config: { "default-table-encryption": false } })).toEqual([
     "spec.config.default-table-encryption: must be ON when spec.encryption is set; got OFF. Remove it.",
   ]);
-  expect(
-    runRule(validateEncryptionOptions, { encryption, config: { innodb_file_per_table: 0 } }),
-  ).toHaveLength(1);
-  expect(
-    runRule(validateEncryptionOptions, { encryption, config: { innodb_undo_log_encrypt: "ON" } }),
-  ).toEqual([]);
-  expect(runRule(validateEncryptionOptions, { config: { default_table_encryption: "OFF" } })).toEqual([]);
+  expect(validate({ encryption, config: { innodb_file_per_table: 0 } })).toHaveLength(1);
+  expect(validate({ encryption, config: { innodb_undo_log_encrypt: "ON" } })).toEqual([]);
+  expect(validate({ config: { default_table_encryption: "OFF" } })).toEqual([]);
 });

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
+import type { MySQLCluster, MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import type { AdmissionReader } from "../common/reader";
 import { readClusterAdmissionFacts } from "./facts";
 import { buildShopCluster } from "../../test/samples/webhookCluster";
@@ -33,6 +33,8 @@ function createRecordingReader(): { readonly reader: AdmissionReader; readonly r
   };
   return { reader, requests };
 }
+const readFacts = (spec: MySQLClusterSpec, previous?: MySQLCluster) =>
+  readClusterAdmissionFacts(buildShopCluster(spec), previous, createRecordingReader().reader);
 const small = buildShopCluster({ storage: { size: "10Gi" } });
 
 test.each([
@@ -44,10 +46,7 @@ test.each([
   ["the default class", { storage: { size: "20Gi" } }, { name: "local", expandable: false }],
   ["a missing class", { storage: { size: "20Gi", storageClass: "gone" } }, undefined],
 ])("looks up %s when volumes grow", async (_, spec, storageClass) =>
-  expect(
-    (await readClusterAdmissionFacts(buildShopCluster(spec), small, createRecordingReader().reader))
-      .storageClass,
-  ).toEqual(storageClass),
+  expect((await readFacts(spec, small)).storageClass).toEqual(storageClass),
 );
 
 test.each<[string, MySQLClusterSpec, string[]]>([
@@ -57,21 +56,13 @@ test.each<[string, MySQLClusterSpec, string[]]>([
   ["a missing cluster", { replicaOf: { cluster: "dc1" } }, ["MySQLCluster dc1"]],
   ["an Issuer, which admission does not read", { tls: { issuer: { name: "corp" } } }, []],
 ])("checks a reference to %s", async (_, spec, names) => {
-  const { missingObjects = [] } = await readClusterAdmissionFacts(
-    buildShopCluster(spec),
-    undefined,
-    createRecordingReader().reader,
-  );
+  const { missingObjects = [] } = await readFacts(spec);
   expect(missingObjects.map(({ kind, name }) => `${kind} ${name}`)).toEqual(names);
 });
 
 test("reads the allowed namespaces of a cluster in another namespace", async () => {
   const spec = { replicaOf: { cluster: "main", namespace: "platform" } };
-  const { accessTargets } = await readClusterAdmissionFacts(
-    buildShopCluster(spec),
-    undefined,
-    createRecordingReader().reader,
-  );
+  const { accessTargets } = await readFacts(spec);
   expect(accessTargets).toEqual({ "MySQLCluster platform/main": { spec: { allowedNamespaces: ["sales"] } } });
 });
 
@@ -91,10 +82,7 @@ test("reads only the objects that a rule needs, each once", async () => {
 
 test("reads the clusters whose Service names could collide", async () => {
   const spec = { readReplicas: [{ name: "eu" }] };
-  expect(
-    (await readClusterAdmissionFacts(buildShopCluster(spec), undefined, createRecordingReader().reader))
-      .similarClusters,
-  ).toEqual([OTHER]);
+  expect((await readFacts(spec)).similarClusters).toEqual([OTHER]);
   const { reader, requests } = createRecordingReader();
   expect((await readClusterAdmissionFacts(buildShopCluster(spec), small, reader)).similarClusters).toEqual([
     OTHER,
@@ -104,11 +92,7 @@ test("reads the clusters whose Service names could collide", async () => {
 
 test("treats adding an empty map as a spec change", async () => {
   const named = { replicaOf: { cluster: "other" } };
-  const { missingObjects = [] } = await readClusterAdmissionFacts(
-    buildShopCluster({ ...named, witness: {} }),
-    buildShopCluster(named),
-    createRecordingReader().reader,
-  );
+  const { missingObjects = [] } = await readFacts({ ...named, witness: {} }, buildShopCluster(named));
   expect(missingObjects.map(({ name }) => name)).toEqual(["other"]);
 });
 

@@ -1,7 +1,6 @@
 /** Tests values that MySQL accepts but that would break a cluster or an account. */
 import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { formatValidationProblem } from "../../api/kinds/problem";
 import { validateMysqlConfig } from "./config";
 import { buildShopCluster, runRule } from "../../test/samples/webhookCluster";
 
@@ -79,10 +78,10 @@ test.each<[string, NonNullable<MySQLClusterSpec["config"]>, number]>([
 });
 
 test("rejects an upgrade to a series without the configured authentication plugin", () => {
-  const on = (version: string) => buildShopCluster({ version, config: { authentication_policy: NATIVE } });
-  expect(
-    validateMysqlConfig({ next: on("8.4"), previous: on("8.0"), facts: {} }).map(formatValidationProblem),
-  ).toEqual([expect.stringContaining("must name authentication plugins that this MySQL version provides")]);
+  const on = (version: string) => ({ version, config: { authentication_policy: NATIVE } });
+  expect(runRule(validateMysqlConfig, on("8.4"), on("8.0"))).toEqual([
+    expect.stringContaining("must name authentication plugins that this MySQL version provides"),
+  ]);
 });
 
 test.each([

@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { formatValidationProblem } from "../../api/kinds/problem";
-import { buildShopCluster } from "../../test/samples/webhookCluster";
+import { runRule } from "../../test/samples/webhookCluster";
 import { validateContainersAndVolumes } from "./containers";
 
 const volumes = [{ name: "keys" }];
@@ -48,8 +47,7 @@ test.each<[string, MySQLClusterSpec, string[]]>([
     ["sidecars[0].name: is already used", "volumes[0].name: is already used", "mountPath: is already used"],
   ],
 ])("validates key files with %s", (_, spec, expected) => {
-  const problems = validateContainersAndVolumes({ next: buildShopCluster(spec), facts: {} });
-  expect(problems.map(formatValidationProblem)).toEqual(
+  expect(runRule(validateContainersAndVolumes, spec)).toEqual(
     expected.map((text): unknown => expect.stringContaining(text)),
   );
 });

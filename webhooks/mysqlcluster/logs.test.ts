@@ -21,11 +21,7 @@ test.each([
 test("accepts log options that spec.logs does not set", () => {
   const specs = [{ logs: { slow: { enabled: false } } }, { logs: { general: true } }, {}];
   const config = { slow_query_log: true, long_query_time: 2 };
-  expect(
-    specs.flatMap((spec) =>
-      validateLogOptionConflicts({ next: buildShopCluster({ ...spec, config }), facts: {} }),
-    ),
-  ).toEqual([]);
+  expect(specs.flatMap((spec) => runRule(validateLogOptionConflicts, { ...spec, config }))).toEqual([]);
 });
 
 test("warns about overhead and sensitive values only when spec.logs changes", () => {

@@ -9,13 +9,13 @@ import { buildShopCluster } from "../../test/samples/webhookCluster";
 import { reviewClusterChange } from "./validate";
 
 const DOWNTIME = "plan: write downtime: about 0.1 s at the switchover, longer under load or through a proxy";
+const listWarnings = (...change: Parameters<typeof reviewClusterChange>): string[] =>
+  formatAdmissionWarnings(reviewClusterChange(...change));
 
 describe("change plan", () => {
   const status = { primary: "shop-1" };
   const changed = (before: MySQLClusterSpec, after: MySQLClusterSpec): string[] =>
-    formatAdmissionWarnings(
-      reviewClusterChange(buildShopCluster(after, { status }), buildShopCluster(before, { status })),
-    );
+    listWarnings(buildShopCluster(after, { status }), buildShopCluster(before, { status }));
 
   test.each<[string, MySQLClusterSpec, MySQLClusterSpec, string[]]>([
     ["an unchanged spec", { instances: 3 }, {}, ["plan: nothing changes"]],
@@ -245,20 +245,13 @@ describe("change plan", () => {
 
   test("reports write downtime when a single instance restarts", () => {
     const next = buildShopCluster({ instances: 1, image: "x" });
-    expect(
-      formatAdmissionWarnings(
-        reviewClusterChange(next, buildShopCluster({ instances: 1 }, { status: { primary: "shop-0" } })),
-      ),
-    ).toEqual([
-      "plan: restart: shop-0 (image)",
-      "plan: write downtime: until the only instance has restarted",
-    ]);
+    expect(listWarnings(next, buildShopCluster({ instances: 1 }, { status: { primary: "shop-0" } }))).toEqual(
+      ["plan: restart: shop-0 (image)", "plan: write downtime: until the only instance has restarted"],
+    );
   });
 
   test("restarts the primary last even if it cannot be predicted", () => {
-    expect(
-      formatAdmissionWarnings(reviewClusterChange(buildShopCluster({ image: "x" }), buildShopCluster())),
-    ).toEqual([
+    expect(listWarnings(buildShopCluster({ image: "x" }), buildShopCluster())).toEqual([
       "plan: restart: shop-2, shop-1, shop-0, with the primary moved to last, after a switchover (image)",
       DOWNTIME,
     ]);
@@ -267,12 +260,7 @@ describe("change plan", () => {
     );
     const leaves = { status: { primary: "shop-3" } };
     expect(
-      formatAdmissionWarnings(
-        reviewClusterChange(
-          buildShopCluster({ image: "x" }, leaves),
-          buildShopCluster({ instances: 4 }, leaves),
-        ),
-      ),
+      listWarnings(buildShopCluster({ image: "x" }, leaves), buildShopCluster({ instances: 4 }, leaves)),
     ).toEqual([
       "plan: remove: shop-3; its volume is kept; voters 4 -> 3",
       "plan: switchover: the primary is being removed, so another instance is promoted first",
@@ -308,9 +296,7 @@ describe("change plan", () => {
       };
     };
     const lines = (state: MySQLClusterStatus, after: MySQLClusterSpec) =>
-      formatAdmissionWarnings(
-        reviewClusterChange(buildShopCluster(after), buildShopCluster({}, { status: state })),
-      ).slice(1);
+      listWarnings(buildShopCluster(after), buildShopCluster({}, { status: state })).slice(1);
     expect(lines(status("4096Mi", "10240Mi"), { instances: 5 })).toEqual([
       "plan: clone: up to 6Gi each, about 2 min each at 64 MiB/s; a retained volume only needs to catch up",
     ]);
@@ -372,11 +358,9 @@ describe("change plan", () => {
 
   test("reports restarts that are pending from an earlier change", () => {
     const rolling = { status: { primary: "shop-1", rollout: { revision: "a", updated: 1, total: 3 } } };
-    expect(
-      formatAdmissionWarnings(
-        reviewClusterChange(buildShopCluster({}, rolling), buildShopCluster({}, rolling)),
-      ),
-    ).toEqual(["plan: pending: an earlier change still has to restart 2 pods"]);
+    expect(listWarnings(buildShopCluster({}, rolling), buildShopCluster({}, rolling))).toEqual([
+      "plan: pending: an earlier change still has to restart 2 pods",
+    ]);
   });
 
   test("wraps a long restart order without truncating or dropping members", () => {
@@ -411,8 +395,8 @@ describe("change plan", () => {
 
   test("describes a creation only in a dry run", () => {
     const next = buildShopCluster({ readReplicas: [{ name: "reports" }] });
-    expect(formatAdmissionWarnings(reviewClusterChange(next))).toEqual([]);
-    expect(formatAdmissionWarnings(reviewClusterChange(next, undefined, { isDryRun: true }))).toEqual([
+    expect(listWarnings(next)).toEqual([]);
+    expect(listWarnings(next, undefined, { isDryRun: true })).toEqual([
       "plan: add: shop-0, shop-1, shop-2",
       "plan: add: shop-reports-0 (non-voting read replica)",
       "plan: service: shop-reports is created",
@@ -443,7 +427,7 @@ describe("change plan", () => {
 test("the plan of a rolling restart uses the cluster's last switchover instead of the benchmark", () => {
   const status = { primary: "shop-1", lastSwitchover: { outage: "2010ms" } };
   const next = buildShopCluster({ config: { innodb_page_cleaners: 3 } }, { status });
-  expect(formatAdmissionWarnings(reviewClusterChange(next, buildShopCluster({}, { status })))).toContain(
+  expect(listWarnings(next, buildShopCluster({}, { status }))).toContain(
     "plan: write downtime: about 2 s at the switchover, based on this cluster's last switchover",
   );
 });

@@ -15,14 +15,9 @@ const LOCAL: Proxy = { ...PER_NODE, service: { internalTrafficPolicy: "Local" } 
 const SEPARATED: Proxy = { ...SHARED, pod: { antiAffinity: "required" } };
 
 async function review(before: Proxy | undefined, after: Proxy, minor = "34") {
-  const reader: AdmissionReader = {
-    ...unavailableReader,
-    version: async () => ({ major: "1", minor }),
-  };
-  const [next, previous] = [
-    buildShopCluster({ proxy: after }),
-    before && buildShopCluster({ proxy: before }),
-  ];
+  const reader: AdmissionReader = { ...unavailableReader, version: async () => ({ major: "1", minor }) };
+  const next = buildShopCluster({ proxy: after });
+  const previous = before && buildShopCluster({ proxy: before });
   return reviewClusterChange(next, previous, await readClusterAdmissionFacts(next, previous, reader));
 }
 

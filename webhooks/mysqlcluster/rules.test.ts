@@ -226,14 +226,8 @@ describe("referenced objects", () => {
         "spec.replicaOf.namespace: platform/main does not allow namespace retail. Add retail to spec.allowedNamespaces of platform/main.",
       ],
     ],
-  ])("checks access to a source cluster in another namespace: %s", (_, facts, expected) =>
-    expect(
-      runRule(
-        validateSourceClusterAccess,
-        { replicaOf: { cluster: "main", namespace: "platform" } },
-        undefined,
-        facts,
-      ),
-    ).toEqual(expected),
-  );
+  ])("checks access to a source cluster in another namespace: %s", (_, facts, expected) => {
+    const spec = { replicaOf: { cluster: "main", namespace: "platform" } };
+    expect(runRule(validateSourceClusterAccess, spec, undefined, facts)).toEqual(expected);
+  });
 });

@@ -188,16 +188,10 @@ test.each(rows)("$name", ({ next, previous, facts, expectedMessages }) => {
   expect(validateCluster(next, previous, facts).map(formatValidationProblem)).toEqual(expectedMessages);
 });
 
+const IRREVERSIBLE = "plan: irreversible: an expanded volume cannot shrink in place";
+
 test.each<[string, MySQLCluster, MySQLCluster, string[]]>([
-  [
-    "all volumes",
-    size("10Gi"),
-    size("20Gi"),
-    [
-      "plan: expand: 3 volumes 10Gi -> 20Gi, online",
-      "plan: irreversible: an expanded volume cannot shrink in place",
-    ],
-  ],
+  ["all volumes", size("10Gi"), size("20Gi"), ["plan: expand: 3 volumes 10Gi -> 20Gi, online", IRREVERSIBLE]],
   [
     "volumes of different sizes",
     withVolumeSizes(size("10Gi"), "10Gi", "12Gi", "50Gi"),
@@ -205,7 +199,7 @@ test.each<[string, MySQLCluster, MySQLCluster, string[]]>([
     [
       "plan: expand: 1 volume 10Gi -> 20Gi, online",
       "plan: expand: 1 volume 12Gi -> 20Gi, online",
-      "plan: irreversible: an expanded volume cannot shrink in place",
+      IRREVERSIBLE,
     ],
   ],
   [
@@ -218,10 +212,7 @@ test.each<[string, MySQLCluster, MySQLCluster, string[]]>([
     "the volumes of a pool",
     buildShopCluster({ readReplicas: [{ name: "eu", storage: { size: "10Gi" } }] }),
     buildShopCluster({ readReplicas: [{ name: "eu", storage: { size: "30Gi" } }] }),
-    [
-      "plan: expand: 1 volume 10Gi -> 30Gi, online",
-      "plan: irreversible: an expanded volume cannot shrink in place",
-    ],
+    ["plan: expand: 1 volume 10Gi -> 30Gi, online", IRREVERSIBLE],
   ],
 ])("the plan names the volumes that expand: %s", (_, before, after, lines) => {
   expect(reviewClusterChange(after, before).map(formatValidationProblem)).toEqual(lines);

@@ -1,15 +1,13 @@
 import { describe, expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { formatValidationProblem } from "../../api/kinds/problem";
 import { describeClusterChange } from "./plan";
-import { buildShopCluster, runRule } from "../../test/samples/webhookCluster";
+import { runRule } from "../../test/samples/webhookCluster";
 import { validateExtraStorage } from "./storageExtra";
 
 type Extra = NonNullable<NonNullable<MySQLClusterSpec["storage"]>["extra"]>[number];
 
 const LOGS: Extra = { name: "logs", size: "20Gi", mountPath: "/logs" };
-const withExtra = (extra: readonly Extra[], more: MySQLClusterSpec = {}) =>
-  buildShopCluster({ ...more, storage: { extra: [...extra] } });
+const withExtra = (extra: readonly Extra[]) => ({ storage: { extra: [...extra] } });
 const validate = (next: MySQLClusterSpec, previous?: MySQLClusterSpec): string[] =>
   runRule(validateExtraStorage, next, previous);
 
@@ -56,9 +54,7 @@ describe("rejects an extra volume with", () => {
 
 describe("plan for extra volumes", () => {
   const planned = (before: readonly Extra[], after: readonly Extra[]): string[] =>
-    describeClusterChange({ next: withExtra(after), previous: withExtra(before), facts: {} }).map(
-      formatValidationProblem,
-    );
+    runRule(describeClusterChange, withExtra(after), withExtra(before));
 
   test("lists a new volume and the restarts that mount it", () => {
     expect(planned([], [LOGS])).toEqual([

@@ -12,6 +12,10 @@ import { buildShopCluster, buildWaivedCluster, type ValidationCase } from "../..
 import { reviewClusterChange, validateCluster } from "./validate";
 
 const CUSTOM_IMAGE = "corp/mysql:9";
+const PRIMARY_KEY_ADVICE =
+  "advice: Group Replication rejects writes to tables without a primary key. Set config.sql_generate_invisible_primary_key: true to give new tables one.";
+const unsupported = (got: string, supported = "8.0, 8.4, 9.7") =>
+  `spec.version: is not a supported MySQL version; got ${got}. Supported versions: ${supported}.`;
 /** Builds a cluster whose primary reports this version. */
 const running = (spec: MySQLClusterSpec, version: string) => buildShopCluster(spec, { status: { version } });
 
@@ -41,9 +45,7 @@ const rows: ValidationCase[] = [
   {
     name: "warns that Group Replication needs primary keys",
     next: buildShopCluster({ topology: "group" }),
-    expectedMessages: [
-      "advice: Group Replication rejects writes to tables without a primary key. Set config.sql_generate_invisible_primary_key: true to give new tables one.",
-    ],
+    expectedMessages: [PRIMARY_KEY_ADVICE],
   },
   {
     name: "reports every problem of a restored two-member group on an unsupported series",
@@ -55,7 +57,7 @@ const rows: ValidationCase[] = [
     }),
     expectedMessages: [
       'spec.version: Group Replication is not yet supported on this MySQL series; got 8.0. Set "8.4" or "9.7", or use topology raft.',
-      "advice: Group Replication rejects writes to tables without a primary key. Set config.sql_generate_invisible_primary_key: true to give new tables one.",
+      PRIMARY_KEY_ADVICE,
       "advice: with 2 instances, writes stop if either fails. Use 3 instances.",
       "plan: shop is restored from backup nightly, unless it has retained volumes",
     ],
@@ -64,7 +66,7 @@ const rows: ValidationCase[] = [
     name: "rejects writers: all in single-primary mode",
     next: buildShopCluster({ topology: "group", group: { writers: "all" } }),
     expectedMessages: [
-      "advice: Group Replication rejects writes to tables without a primary key. Set config.sql_generate_invisible_primary_key: true to give new tables one.",
+      PRIMARY_KEY_ADVICE,
       "spec.group.writers: requires multiPrimary; got all. Set multiPrimary: true, or remove it.",
     ],
   },
@@ -76,7 +78,7 @@ const rows: ValidationCase[] = [
       config: { auto_increment_offset: 2 },
     }),
     expectedMessages: [
-      "advice: Group Replication rejects writes to tables without a primary key. Set config.sql_generate_invisible_primary_key: true to give new tables one.",
+      PRIMARY_KEY_ADVICE,
       "spec.config.auto_increment_offset: is set separately for each instance in multi-primary mode; got 2. Remove it.",
       "advice: in multi-primary mode, MySQL rejects SERIALIZABLE transactions and cascading foreign keys.",
     ],
@@ -85,7 +87,7 @@ const rows: ValidationCase[] = [
     name: "accepts Group Replication in a replica cluster",
     next: buildShopCluster({ topology: "group", replicaOf: { cluster: "west" } }),
     expectedMessages: [
-      "advice: Group Replication rejects writes to tables without a primary key. Set config.sql_generate_invisible_primary_key: true to give new tables one.",
+      PRIMARY_KEY_ADVICE,
       "plan: shop is initialised from a copy of west and then replicates from it",
     ],
   },
@@ -114,9 +116,7 @@ const rows: ValidationCase[] = [
   {
     name: "rejects an unknown series",
     next: buildShopCluster({ version: "9.8" }),
-    expectedMessages: [
-      "spec.version: is not a supported MySQL version; got 9.8. Supported versions: 8.0, 8.4, 9.7.",
-    ],
+    expectedMessages: [unsupported("9.8")],
   },
   {
     name: "accepts the patch release that Porpoise ships",
@@ -126,9 +126,7 @@ const rows: ValidationCase[] = [
   {
     name: "rejects a patch release that is not shipped",
     next: buildShopCluster({ version: "9.7.99" }),
-    expectedMessages: [
-      "spec.version: is not a supported MySQL version; got 9.7.99. Supported versions: 9.7, 9.7.4.",
-    ],
+    expectedMessages: [unsupported("9.7.99", "9.7, 9.7.4")],
   },
   {
     name: "accepts any patch release with a custom image",
@@ -138,9 +136,7 @@ const rows: ValidationCase[] = [
   {
     name: "rejects an unknown series even with a custom image",
     next: buildShopCluster({ version: "9.8", image: CUSTOM_IMAGE }),
-    expectedMessages: [
-      "spec.version: is not a supported MySQL version; got 9.8. Supported versions: 8.0, 8.4, 9.7.",
-    ],
+    expectedMessages: [unsupported("9.8")],
   },
   {
     name: "accepts a running patch release that an earlier Porpoise shipped",
@@ -152,16 +148,12 @@ const rows: ValidationCase[] = [
     name: "rejects a running patch release if its custom image is removed",
     previous: running({ image: CUSTOM_IMAGE }, "9.7.3"),
     next: running({ version: "9.7.3" }, "9.7.3"),
-    expectedMessages: [
-      "spec.version: is not a supported MySQL version; got 9.7.3. Supported versions: 9.7, 9.7.4.",
-    ],
+    expectedMessages: [unsupported("9.7.3", "9.7, 9.7.4")],
   },
   {
     name: "rejects a malformed version",
     next: buildShopCluster({ version: "latest" }),
-    expectedMessages: [
-      "spec.version: is not a supported MySQL version; got latest. Supported versions: 8.0, 8.4, 9.7.",
-    ],
+    expectedMessages: [unsupported("latest")],
   },
   {
     name: "rejects a series downgrade",
@@ -193,7 +185,7 @@ const rows: ValidationCase[] = [
     next: buildShopCluster({ version: "9.7.3" }),
     expectedMessages: [
       "spec.version: cannot be downgraded; got 9.7.4 -> 9.7.3. Restore a 9.7.3 backup.",
-      "spec.version: is not a supported MySQL version; got 9.7.3. Supported versions: 9.7, 9.7.4.",
+      unsupported("9.7.3", "9.7, 9.7.4"),
     ],
   },
   {
@@ -332,7 +324,7 @@ const rows: ValidationCase[] = [
     name: "reports several errors together",
     next: buildShopCluster({ version: "9.8", config: { log_bin: false } }),
     expectedMessages: [
-      "spec.version: is not a supported MySQL version; got 9.8. Supported versions: 8.0, 8.4, 9.7.",
+      unsupported("9.8"),
       "spec.config.log_bin: is managed by Porpoise; got OFF. Remove it.",
     ],
   },

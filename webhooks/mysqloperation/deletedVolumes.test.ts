@@ -1,4 +1,3 @@
-/** Tests operations on a cluster whose volumes were deleted while in use. */
 import { expect, test } from "vitest";
 import type { MySQLClusterStatus } from "../../api/kinds/mysqlcluster";
 import type { MySQLOperationSpec } from "../../api/kinds/mysqloperation";
@@ -31,7 +30,7 @@ interface Row {
   readonly name: string;
   readonly spec: Omit<MySQLOperationSpec, "cluster">;
   readonly members: readonly Member[];
-  readonly expectedMessages: readonly string[];
+  readonly expected: readonly string[];
 }
 
 const rows: readonly Row[] = [
@@ -39,7 +38,7 @@ const rows: readonly Row[] = [
     name: "rejects a stop that would lose deleted volumes",
     spec: { type: "stop" },
     members: TWO,
-    expectedMessages: [
+    expected: [
       `spec.type: PVCs that were deleted while in use would be lost with their pods: data-shop-0-0, data-shop-1-0; got stop. ${REMEDY}`,
     ],
   },
@@ -47,7 +46,7 @@ const rows: readonly Row[] = [
     name: "rejects a restart that would lose the only volume",
     spec: { type: "restart" },
     members: ONLY,
-    expectedMessages: [
+    expected: [
       `spec.type: PVCs that were deleted while in use would be lost with their pods: data-shop-0-0; got restart. ${REMEDY}`,
     ],
   },
@@ -55,19 +54,17 @@ const rows: readonly Row[] = [
     name: "accepts a restart of three instances, which replaces deleted volumes",
     spec: { type: "restart" },
     members: TWO,
-    expectedMessages: [],
+    expected: [],
   },
   {
     name: "rejects a rebuild of the only instance whose volume is not deleted",
     spec: { type: "rebuild", rebuild: { instances: ["shop-2"] } },
     members: TWO,
-    expectedMessages: [
-      `spec.rebuild.instances: has the only volume that is not deleted; got shop-2. ${REMEDY}`,
-    ],
+    expected: [`spec.rebuild.instances: has the only volume that is not deleted; got shop-2. ${REMEDY}`],
   },
 ];
 
-test.each(rows)("$name", async ({ spec, members, expectedMessages }) => {
+test.each(rows)("$name", async ({ spec, members, expected }) => {
   const primary = members.find(({ role }) => role === "primary")?.name;
   const reader = createFakeReader(
     buildRetailCluster({ instances: members.length }, { primary, members: [...members] }),
@@ -78,5 +75,5 @@ test.each(rows)("$name", async ({ spec, members, expectedMessages }) => {
     spec: { cluster: "shop", ...spec },
   });
   const messages = await getAdmissionMessages(operationAdmission, next, { reader });
-  expect(messages.filter((line) => line.startsWith("spec."))).toEqual(expectedMessages);
+  expect(messages.filter((line) => line.startsWith("spec."))).toEqual(expected);
 });

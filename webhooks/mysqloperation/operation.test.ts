@@ -1,4 +1,3 @@
-/** Tests admission of MySQLOperation. */
 import { describe, expect, test } from "vitest";
 import type { MySQLOperationSpec } from "../../api/kinds/mysqloperation";
 import type { AdmissionReader } from "../common/reader";
@@ -24,7 +23,13 @@ import {
   type ClusterScenario,
 } from "../../test/samples/webhookOperations";
 
+const admit = getAdmissionMessages.bind(undefined, operationAdmission);
 const rebuild = (...instances: string[]) => ({ type: "rebuild", rebuild: { instances } }) as const;
+const WITH_ERRANT = {
+  status: {
+    members: [...HEALTHY_MEMBERS.slice(0, 2), buildMemberStatus("shop-2", "replica", { errant: "u:7" })],
+  },
+};
 
 describe("rejects", () => {
   test.each<[string, Omit<MySQLOperationSpec, "cluster">, ClusterScenario | undefined, string]>([
@@ -91,15 +96,7 @@ describe("rejects", () => {
     [
       "rebuild of an instance with errant transactions",
       rebuild("shop-2"),
-      {
-        status: {
-          members: [
-            HEALTHY_MEMBERS[0],
-            HEALTHY_MEMBERS[1],
-            buildMemberStatus("shop-2", "replica", { errant: "u:7" }),
-          ],
-        },
-      },
+      WITH_ERRANT,
       "spec.rebuild.acceptLoss: shop-2 has errant transactions that a rebuild would discard (u:7); got false. Save them first, or set acceptLoss: true.",
     ],
     [
@@ -163,30 +160,23 @@ describe("rejects", () => {
       ...buildPlatformCluster([]),
       status: { primary: "shop-1", members: HEALTHY_MEMBERS },
     });
-    expect(await getAdmissionMessages(operationAdmission, next, { reader })).toEqual([refusal]);
+    expect(await admit(next, { reader })).toEqual([refusal]);
     // The response must not reveal the cluster's members.
     const restartSpec = { ...spec, type: "restart", restart: { instances: ["shop-7"] } };
     expect(
-      await getAdmissionMessages(
-        operationAdmission,
-        buildSampleResource({ kind: "MySQLOperation", spec: restartSpec }),
-        { reader },
-      ),
+      await admit(buildSampleResource({ kind: "MySQLOperation", spec: restartSpec }), { reader }),
     ).toEqual([refusal]);
   });
 });
 
 describe("accepts and describes", () => {
+  const buildStop = (name = "shop-api") =>
+    buildSampleResource({
+      kind: "MySQLOperation",
+      metadata: { name },
+      spec: { cluster: "shop", type: "stop" },
+    });
   const start = { spec: { stopped: true } };
-  const withAllErrant = {
-    status: {
-      members: [
-        HEALTHY_MEMBERS[0],
-        HEALTHY_MEMBERS[1],
-        buildMemberStatus("shop-2", "replica", { errant: "u:7" }),
-      ],
-    },
-  };
   test.each<[string, Omit<MySQLOperationSpec, "cluster">, ClusterScenario | undefined, string[]]>([
     [
       "switchover",
@@ -274,7 +264,7 @@ describe("accepts and describes", () => {
     [
       "rebuild with acceptLoss",
       { type: "rebuild", rebuild: { instances: ["shop-2"], acceptLoss: true } },
-      withAllErrant,
+      WITH_ERRANT,
       [
         "plan: rebuild: shop-2 is wiped and cloned from a replica",
         "plan: irreversible: data-shop-2-0 is wiped and all its data is lost",
@@ -312,43 +302,31 @@ describe("accepts and describes", () => {
   });
 
   test("an operation that is queued behind another", async () => {
-    const first = buildSampleResource({
-      kind: "MySQLOperation",
-      metadata: { name: "first" },
-      spec: { cluster: "shop", type: "stop" },
-    });
+    const first = buildStop("first");
     const done = { ...first, metadata: { ...first.metadata, name: "done" }, status: { phase: "Failed" } };
     const shop = buildRetailCluster(
       {},
       { primary: "shop-1", members: HEALTHY_MEMBERS, quorum: HEALTHY_QUORUM },
     );
-    const next = buildSampleResource({
-      kind: "MySQLOperation",
-      metadata: { name: "act" },
-      spec: { cluster: "shop", type: "stop" },
-    });
-    expect(
-      await getAdmissionMessages(operationAdmission, next, { reader: createFakeReader(shop, first, done) }),
-    ).toEqual([
+    const next = buildStop("act");
+    expect(await admit(next, { reader: createFakeReader(shop, first, done) })).toEqual([
       "plan: queue: this operation waits for MySQLOperation first to finish",
       "plan: stop: 3 instances; MySQL is unavailable until the cluster is started",
     ]);
   });
 
   test("an operation on a cluster that does not exist yet", async () => {
-    const next = buildSampleResource({ kind: "MySQLOperation", spec: { cluster: "shop", type: "stop" } });
-    expect(await getAdmissionMessages(operationAdmission, next, { reader: createFakeReader() })).toEqual([
+    const next = buildStop();
+    expect(await admit(next, { reader: createFakeReader() })).toEqual([
       "advice: cluster shop does not exist. Porpoise will wait until it is created.",
     ]);
   });
 
   test("a cancellation, regardless of the cluster's state", async () => {
-    const previous = buildSampleResource({ kind: "MySQLOperation", spec: { cluster: "shop", type: "stop" } });
+    const previous = buildStop();
     const next = { ...previous, spec: { ...previous.spec, cancel: true } };
     const reader = createFakeReader(buildRetailCluster({ stopped: true }));
-    expect(await getAdmissionMessages(operationAdmission, next, { previous, reader })).toEqual([
-      "plan: cancel: the operation will not start",
-    ]);
+    expect(await admit(next, { previous, reader })).toEqual(["plan: cancel: the operation will not start"]);
   });
 });
 
@@ -363,28 +341,24 @@ describe("an operation on a cluster in another namespace", () => {
   };
 
   test("is accepted only if the cluster exists and allows the namespace", async () => {
-    const admit = (reader: AdmissionReader) =>
-      getAdmissionMessages(operationAdmission, operation, { reader });
-    expect(await admit(createFakeReader())).toEqual([
+    const review = (reader: AdmissionReader) => admit(operation, { reader });
+    expect(await review(createFakeReader())).toEqual([
       "spec.clusterNamespace: cluster platform/web does not exist. Create it first, with retail in spec.allowedNamespaces.",
     ]);
-    expect(await admit(unavailableReader)).toEqual([
+    expect(await review(unavailableReader)).toEqual([
       "spec.clusterNamespace: could not read cluster platform/web to check whether it allows namespace retail. Try again.",
     ]);
-    expect(await admit(createFakeReader(web(["sales"])))).toEqual([
+    expect(await review(createFakeReader(web(["sales"])))).toEqual([
       "spec.clusterNamespace: platform/web does not allow namespace retail. Add retail to spec.allowedNamespaces of platform/web.",
     ]);
-    expect(await admit(createFakeReader(web(["retail"])))).toEqual([]);
+    expect(await review(createFakeReader(web(["retail"])))).toEqual([]);
   });
 
   test("can be cancelled even if the cluster no longer exists", async () => {
     const next = { ...operation, spec: { ...operation.spec, cancel: true } };
-    expect(
-      await getAdmissionMessages(operationAdmission, next, {
-        previous: operation,
-        reader: createFakeReader(),
-      }),
-    ).toEqual(["plan: cancel: the operation will not start"]);
+    expect(await admit(next, { previous: operation, reader: createFakeReader() })).toEqual([
+      "plan: cancel: the operation will not start",
+    ]);
   });
 });
 

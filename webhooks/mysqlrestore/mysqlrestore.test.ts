@@ -11,11 +11,12 @@ import {
 } from "../../test/samples/webhookResources";
 import { restoreAdmission } from "./admission";
 
+const admit = getAdmissionMessages.bind(undefined, restoreAdmission);
 const restore = (spec: Omit<MySQLRestoreSpec, "cluster"> = {}, status?: object) =>
   buildSampleResource({
     kind: "MySQLRestore",
     spec: { cluster: "shop", backup: "nightly", confirm: "shop", ...spec },
-    ...(status && { status }),
+    status,
   });
 const nightly = (status: object = {}) =>
   buildSampleResource({
@@ -35,7 +36,7 @@ const archived = buildRetailCluster(
 
 describe("confirm", () => {
   const review = (spec: Omit<MySQLRestoreSpec, "cluster">, cluster = buildRetailCluster()) =>
-    getAdmissionMessages(restoreAdmission, restore(spec), { reader: createFakeReader(cluster, nightly()) });
+    admit(restore(spec), { reader: createFakeReader(cluster, nightly()) });
 
   test("rejects a restore without confirmation", async () => {
     expect(await review({ confirm: undefined })).toEqual([
@@ -54,7 +55,7 @@ describe("confirm", () => {
 describe("restoring a replica cluster", () => {
   const follower = buildRetailCluster({}, { replicaOf: { source: "retail/west", state: "Following" } });
   const review = (spec: Omit<MySQLRestoreSpec, "cluster">, cluster = follower) =>
-    getAdmissionMessages(restoreAdmission, restore(spec), { reader: createFakeReader(cluster, nightly()) });
+    admit(restore(spec), { reader: createFakeReader(cluster, nightly()) });
   const copy = { backup: undefined, followed: true };
 
   test("accepts its source cluster but rejects a backup", async () => {
@@ -72,10 +73,8 @@ describe("restoring a replica cluster", () => {
 });
 
 describe("to.time", () => {
-  const review = (time: string, backup = nightly()) =>
-    getAdmissionMessages(restoreAdmission, restore({ to: { time } }), {
-      reader: createFakeReader(archived, backup),
-    });
+  const review = (time: string, backup = nightly(), cluster = archived) =>
+    admit(restore({ to: { time } }), { reader: createFakeReader(cluster, backup) });
 
   test("rejects a time before the recovery window", async () => {
     expect(await review("2026-11-01T00:00Z")).toEqual([
@@ -100,10 +99,7 @@ describe("to.time", () => {
   test("allows for a status that is minutes old while archiving is active", async () => {
     const { backup } = archived.status as { readonly backup: object };
     const alive = { ...archived, status: { ...archived.status, backup: { ...backup, archiveLag: "12s" } } };
-    const reviewTime = (time: string) =>
-      getAdmissionMessages(restoreAdmission, restore({ to: { time } }), {
-        reader: createFakeReader(alive, nightly()),
-      });
+    const reviewTime = (time: string) => review(time, nightly(), alive);
     expect(await reviewTime("2026-11-21T20:05:00Z")).toEqual([plannedUntil("2026-11-21T20:05:00Z")]);
     expect(await reviewTime("2026-11-21T20:07:00Z")).toEqual([
       "spec.to.time: is outside the recovery window; got 2026-11-21T20:07:00Z. Choose 2026-11-21T20:00:30Z or earlier.",
@@ -126,19 +122,18 @@ describe("to.time", () => {
 
   test("accepts any time if the recovery window is unknown", async () => {
     const time = "2020-01-01T00:00Z";
-    expect(
-      await getAdmissionMessages(restoreAdmission, restore({ to: { time } }), { reader: unavailableReader }),
-    ).toEqual([plannedUntil(time)]);
+    expect(await admit(restore({ to: { time } }), { reader: unavailableReader })).toEqual([
+      plannedUntil(time),
+    ]);
   });
 });
 
 describe("conclude", () => {
   const review = (phase: string, conclude: "accept" | "revert" = "accept", previous = restore()) =>
-    getAdmissionMessages(
-      restoreAdmission,
-      restore({ conclude }, { phase, instance: "shop-1", restoredTo: "2026-11-20T03:00Z" }),
-      { previous, reader: createFakeReader(buildRetailCluster(), nightly()) },
-    );
+    admit(restore({ conclude }, { phase, instance: "shop-1", restoredTo: "2026-11-20T03:00Z" }), {
+      previous,
+      reader: createFakeReader(buildRetailCluster(), nightly()),
+    });
 
   test("is rejected before phase AwaitingConclusion", async () => {
     expect(await review("Replaying")).toEqual([
@@ -167,7 +162,7 @@ describe("conclude", () => {
 });
 
 test("warns if the backup does not exist", async () => {
-  expect(await getAdmissionMessages(restoreAdmission, restore())).toEqual([
+  expect(await admit(restore())).toEqual([
     "advice: MySQLBackup nightly does not exist. Porpoise will wait until it is created.",
     PLANNED,
   ]);
@@ -175,7 +170,7 @@ test("warns if the backup does not exist", async () => {
 
 test("warns if the store does not exist", async () => {
   const bare = { backup: undefined, store: "main", path: "retail/shop/nightly" };
-  expect(await getAdmissionMessages(restoreAdmission, restore(bare))).toEqual([
+  expect(await admit(restore(bare))).toEqual([
     "advice: store main of cluster shop does not exist. Porpoise will wait until it is created.",
     PLANNED.replace("backup nightly", "the backup at retail/shop/nightly"),
   ]);
@@ -187,11 +182,10 @@ test("warns if the backup belongs to another cluster", async () => {
     spec: { cluster: "again" },
     metadata: { name: "nightly" },
   });
-  expect(
-    await getAdmissionMessages(restoreAdmission, restore(), {
-      reader: createFakeReader(buildRetailCluster(), other),
-    }),
-  ).toEqual(["advice: nightly is a backup of cluster again, not of shop.", PLANNED]);
+  expect(await admit(restore(), { reader: createFakeReader(buildRetailCluster(), other) })).toEqual([
+    "advice: nightly is a backup of cluster again, not of shop.",
+    PLANNED,
+  ]);
 });
 
 test("returns only the access error to a disallowed namespace", async () => {
@@ -203,9 +197,9 @@ test("returns only the access error to a disallowed namespace", async () => {
   };
   const next = buildSampleResource({ kind: "MySQLRestore", spec: { ...spec, conclude: "accept" } });
   const cluster = { ...buildPlatformCluster([]), status: archived.status };
-  expect(
-    await getAdmissionMessages(restoreAdmission, next, { reader: createFakeReader(cluster, nightly()) }),
-  ).toEqual([expect.stringMatching(/^spec\.clusterNamespace: .*allowedNamespaces/)]);
+  expect(await admit(next, { reader: createFakeReader(cluster, nightly()) })).toEqual([
+    expect.stringMatching(/^spec\.clusterNamespace: .*allowedNamespaces/),
+  ]);
 });
 
 describe("restoring selected databases", () => {
@@ -213,29 +207,21 @@ describe("restoring selected databases", () => {
   const reader = createFakeReader(buildRetailCluster(), nightly());
 
   test("reports that their current data is set aside", async () => {
-    expect(await getAdmissionMessages(restoreAdmission, restore({ databases }), { reader })).toEqual([
+    expect(await admit(restore({ databases }), { reader })).toEqual([
       "plan: restore: databases shop, orders in cluster shop; the current data is set aside until you accept or revert; other databases are not affected",
     ]);
-    expect(
-      await getAdmissionMessages(restoreAdmission, restore({ databases: ["shop"] }), {
-        reader,
-        previous: restore(),
-      }),
-    ).toEqual([]);
+    expect(await admit(restore({ databases: ["shop"] }), { reader, previous: restore() })).toEqual([]);
   });
 
   test("rejects system databases", async () => {
-    expect(
-      await getAdmissionMessages(restoreAdmission, restore({ databases: ["shop", "mysql", "porpoise"] }), {
-        reader,
-      }),
-    ).toEqual(["spec.databases: is reserved; got mysql, porpoise. List only application databases."]);
+    expect(await admit(restore({ databases: ["shop", "mysql", "porpoise"] }), { reader })).toEqual([
+      "spec.databases: is reserved; got mysql, porpoise. List only application databases.",
+    ]);
   });
 
   test("limits accepting and reverting to those databases", async () => {
     const review = (conclude: "accept" | "revert") =>
-      getAdmissionMessages(
-        restoreAdmission,
+      admit(
         restore({ databases, conclude }, { phase: "AwaitingConclusion", restoredTo: "2026-11-20T03:00Z" }),
         { previous: restore({ databases }), reader },
       );

@@ -10,6 +10,7 @@ import {
 } from "../../test/samples/webhookResources";
 import { restoreAdmission } from "./admission";
 
+const admit = getAdmissionMessages.bind(undefined, restoreAdmission);
 const ORDERS = { database: "app", name: "orders" };
 const COPY = { into: "app_recovered" };
 const WAITING = { phase: "AwaitingConclusion" };
@@ -18,7 +19,7 @@ const restore = (spec: Partial<MySQLRestoreSpec>, status?: object) =>
   buildSampleResource({
     kind: "MySQLRestore",
     spec: { cluster: "shop", backup: "nightly", tables: [ORDERS], ...spec },
-    ...(status && { status }),
+    status,
   });
 const nightly = buildSampleResource({
   kind: "MySQLBackup",
@@ -58,7 +59,7 @@ test.each<[Partial<MySQLRestoreSpec>, string]>([
     "spec.tables[1]: would have the same name in app_recovered as app.orders; got web.orders. Restore the two tables separately, into different databases.",
   ],
 ])("reviews a restore of tables with %j", async (spec, message) => {
-  expect(await getAdmissionMessages(restoreAdmission, restore(spec), { reader })).toEqual([message]);
+  expect(await admit(restore(spec), { reader })).toEqual([message]);
 });
 
 test.each<[Partial<MySQLRestoreSpec>, string]>([
@@ -67,9 +68,7 @@ test.each<[Partial<MySQLRestoreSpec>, string]>([
   [{ confirm: "shop", conclude: "accept" }, "plan: delete: the data from before the restore of app.orders"],
 ])("describes the conclusion of a restore of tables with %j", async (spec, message) => {
   const previous = restore({ ...spec, conclude: undefined }, WAITING);
-  expect(await getAdmissionMessages(restoreAdmission, restore(spec, WAITING), { reader, previous })).toEqual([
-    message,
-  ]);
+  expect(await admit(restore(spec, WAITING), { reader, previous })).toEqual([message]);
 });
 
 test("reports that the copies remain if an unconcluded restore is deleted", async () => {
@@ -81,7 +80,7 @@ test("reports that the copies remain if an unconcluded restore is deleted", asyn
 test("a namespace that is allowed but not trusted cannot copy a table", async () => {
   const next = restore({ ...COPY, clusterNamespace: "platform" });
   const guestReader = createFakeReader(buildPlatformCluster(["retail"]), nightly);
-  expect(await getAdmissionMessages(restoreAdmission, next, { reader: guestReader })).toEqual([
+  expect(await admit(next, { reader: guestReader })).toEqual([
     expect.stringMatching(/^spec\.clusterNamespace: requires a namespace that the cluster trusts/),
   ]);
 });

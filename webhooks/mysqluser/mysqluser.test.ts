@@ -10,45 +10,32 @@ import {
 } from "../../test/samples/webhookResources";
 import { userAdmission } from "./admission";
 
+const admit = getAdmissionMessages.bind(undefined, userAdmission);
 type Spec = Omit<MySQLUserSpec, "cluster">;
 const user = (spec: Spec = {}, metadata: object = {}) =>
   buildSampleResource({ kind: "MySQLUser", spec: { cluster: "shop", ...spec }, metadata });
 const grant = (scope: string, ...privileges: string[]): Spec => ({ grants: [{ scope, privileges }] });
 
+const reservedName = (field: string, got: string) =>
+  `spec.${field}: the name is reserved; got ${got}. Avoid root, mysql.* and porpoise*.`;
+const unsafePrivilege = (got: string, index = 0) =>
+  `spec.grants[${index}].privileges: is not allowed, because it can bypass the fencing that prevents split brain; got ${got}. Use preset: admin.`;
+const reservedScope = (got: string) =>
+  `spec.grants[0].scope: is reserved; got ${got}. Set preset: readOnly, or choose a different scope.`;
+
 interface Case {
   readonly name?: string;
   readonly spec: Spec;
-  readonly expectedMessage: string;
+  readonly expected: string;
 }
 
 const DENIED: Case[] = [
-  {
-    spec: { name: "root" },
-    expectedMessage: "spec.name: the name is reserved; got root. Avoid root, mysql.* and porpoise*.",
-  },
-  {
-    spec: { name: "mysql.session" },
-    expectedMessage: "spec.name: the name is reserved; got mysql.session. Avoid root, mysql.* and porpoise*.",
-  },
-  {
-    spec: { name: "Porpoise_agent" },
-    expectedMessage:
-      "spec.name: the name is reserved; got Porpoise_agent. Avoid root, mysql.* and porpoise*.",
-  },
-  {
-    name: "root",
-    spec: {},
-    expectedMessage: "spec.name: the name is reserved; got root. Avoid root, mysql.* and porpoise*.",
-  },
-  {
-    spec: { roles: ["reader", "root"] },
-    expectedMessage: "spec.roles[1]: the name is reserved; got root. Avoid root, mysql.* and porpoise*.",
-  },
-  {
-    spec: grant("shop.*", "SUPER"),
-    expectedMessage:
-      "spec.grants[0].privileges: is not allowed, because it can bypass the fencing that prevents split brain; got SUPER. Use preset: admin.",
-  },
+  { spec: { name: "root" }, expected: reservedName("name", "root") },
+  { spec: { name: "mysql.session" }, expected: reservedName("name", "mysql.session") },
+  { spec: { name: "Porpoise_agent" }, expected: reservedName("name", "Porpoise_agent") },
+  { name: "root", spec: {}, expected: reservedName("name", "root") },
+  { spec: { roles: ["reader", "root"] }, expected: reservedName("roles[1]", "root") },
+  { spec: grant("shop.*", "SUPER"), expected: unsafePrivilege("SUPER") },
   {
     spec: {
       grants: [
@@ -56,39 +43,18 @@ const DENIED: Case[] = [
         { scope: "*.*", privileges: ["clone_admin"] },
       ],
     },
-    expectedMessage:
-      "spec.grants[1].privileges: is not allowed, because it can bypass the fencing that prevents split brain; got clone_admin. Use preset: admin.",
+    expected: unsafePrivilege("clone_admin", 1),
   },
-  {
-    spec: grant("*.*", "ALL"),
-    expectedMessage:
-      "spec.grants[0].privileges: is not allowed, because it can bypass the fencing that prevents split brain; got ALL on *.*. Use preset: admin.",
-  },
-  {
-    spec: grant("*.*", "all  privileges"),
-    expectedMessage:
-      "spec.grants[0].privileges: is not allowed, because it can bypass the fencing that prevents split brain; got all privileges on *.*. Use preset: admin.",
-  },
-  {
-    spec: grant("mysql.*", "UPDATE"),
-    expectedMessage:
-      "spec.grants[0].scope: is reserved; got mysql.*. Set preset: readOnly, or choose a different scope.",
-  },
-  {
-    spec: grant("m%.*", "SELECT", "INSERT"),
-    expectedMessage:
-      "spec.grants[0].scope: is reserved; got m%.*. Set preset: readOnly, or choose a different scope.",
-  },
-  {
-    spec: { grants: [{ scope: "mysql.user", preset: "readWrite" }] },
-    expectedMessage:
-      "spec.grants[0].scope: is reserved; got mysql.user. Set preset: readOnly, or choose a different scope.",
-  },
+  { spec: grant("*.*", "ALL"), expected: unsafePrivilege("ALL on *.*") },
+  { spec: grant("*.*", "all  privileges"), expected: unsafePrivilege("all privileges on *.*") },
+  { spec: grant("mysql.*", "UPDATE"), expected: reservedScope("mysql.*") },
+  { spec: grant("m%.*", "SELECT", "INSERT"), expected: reservedScope("m%.*") },
+  { spec: { grants: [{ scope: "mysql.user", preset: "readWrite" }] }, expected: reservedScope("mysql.user") },
 ];
 
 describe("MySQLUser validation", () => {
-  test.each(DENIED)("$expectedMessage", async ({ spec, name = "shop-api", expectedMessage }) => {
-    expect(await getAdmissionMessages(userAdmission, user(spec, { name }))).toEqual([expectedMessage]);
+  test.each(DENIED)("$expected", async ({ spec, name = "shop-api", expected }) => {
+    expect(await admit(user(spec, { name }))).toEqual([expected]);
   });
 
   test.each([
@@ -105,22 +71,20 @@ describe("MySQLUser validation", () => {
     "INNODB_REDO_LOG_ENABLE",
     "FILE",
   ])("rejects the privilege %s", async (privilege) => {
-    const expectedMessage = `spec.grants[0].privileges: is not allowed, because it can bypass the fencing that prevents split brain; got ${privilege}. Use preset: admin.`;
-    expect(await getAdmissionMessages(userAdmission, user(grant("*.*", privilege)))).toEqual([
-      expectedMessage,
-    ]);
+    const expected = unsafePrivilege(privilege);
+    expect(await admit(user(grant("*.*", privilege)))).toEqual([expected]);
   });
 
   /** A regular expression would take minutes on this input, and block all other admission requests. */
   test("handles a scope with many wildcards quickly", async () => {
     const scope = `${"%".repeat(63)}x.*`;
     const grants = Array.from({ length: 64 }, () => ({ scope, privileges: ["INSERT"] }));
-    expect(await getAdmissionMessages(userAdmission, user({ grants }))).toEqual([]);
+    expect(await admit(user({ grants }))).toEqual([]);
   });
 
   test("reports all problems together", async () => {
     const spec = { name: "root", grants: [{ scope: "*.*", privileges: ["SUPER", "SHUTDOWN"] }] };
-    expect(await getAdmissionMessages(userAdmission, user(spec))).toHaveLength(3);
+    expect(await admit(user(spec))).toHaveLength(3);
   });
 });
 
@@ -138,7 +102,7 @@ test.each<{ title: string; spec: Spec }>([
   { title: "presets", spec: { grants: [{ scope: "*.*", preset: "admin", grantOption: true }] } },
   { title: "names that only resemble reserved names", spec: { name: "rooter", roles: ["mysql_reader"] } },
 ])("accepts $title", async ({ spec }) => {
-  expect(await getAdmissionMessages(userAdmission, user(spec))).toEqual([]);
+  expect(await admit(user(spec))).toEqual([]);
 });
 
 describe("account ownership", () => {
@@ -148,9 +112,7 @@ describe("account ownership", () => {
   const withApi = createFakeReader(buildRetailCluster(), api);
 
   test("rejects a second MySQLUser for the same account", async () => {
-    expect(await getAdmissionMessages(userAdmission, user({ name: "api" }), { reader: withApi })).toEqual([
-      text,
-    ]);
+    expect(await admit(user({ name: "api" }), { reader: withApi })).toEqual([text]);
   });
 
   test("rejects a duplicate in another allowed namespace", async () => {
@@ -166,31 +128,23 @@ describe("account ownership", () => {
     });
     for (const admitted of [["retail", "sales"], ["*"]]) {
       const reader = createFakeReader(buildPlatformCluster(admitted), otherUser);
-      expect(await getAdmissionMessages(userAdmission, own, { reader })).toEqual([text]);
+      expect(await admit(own, { reader })).toEqual([text]);
     }
   });
 
   test("accepts the same name with another host or cluster", async () => {
-    expect(
-      await getAdmissionMessages(userAdmission, user({ name: "api", hosts: ["10.1.%"] }), {
-        reader: withApi,
-      }),
-    ).toEqual([]);
+    expect(await admit(user({ name: "api", hosts: ["10.1.%"] }), { reader: withApi })).toEqual([]);
     const other = user({ name: "api", clusterNamespace: "platform" });
     const reader = createFakeReader(buildRetailCluster(), buildPlatformCluster(["retail"]), api);
-    expect(await getAdmissionMessages(userAdmission, other, { reader })).toEqual([]);
+    expect(await admit(other, { reader })).toEqual([]);
   });
 
   test("checks added hosts but not existing ones", async () => {
     const before = user({ name: "api", hosts: ["10.1.%"] });
     const after = user({ name: "api", hosts: ["10.1.%", "%"] });
-    expect(await getAdmissionMessages(userAdmission, after, { previous: before, reader: withApi })).toEqual([
-      text,
-    ]);
+    expect(await admit(after, { previous: before, reader: withApi })).toEqual([text]);
     const locked = user({ name: "api", locked: true });
-    expect(
-      await getAdmissionMessages(userAdmission, locked, { previous: user({ name: "api" }), reader: withApi }),
-    ).toEqual([]);
+    expect(await admit(locked, { previous: user({ name: "api" }), reader: withApi })).toEqual([]);
   });
 
   test("gives the account to the older resource when the controller revalidates", async () => {
@@ -200,17 +154,15 @@ describe("account ownership", () => {
         { name, creationTimestamp: `2026-11-21T00:00:0${second}Z`, resourceVersion: "7" },
       );
     const reader = createFakeReader(buildRetailCluster(), at(1, "api"), at(2, "late"));
-    expect(await getAdmissionMessages(userAdmission, at(1, "api"), { reader })).toEqual([]);
-    expect(await getAdmissionMessages(userAdmission, at(2, "late"), { reader })).toEqual([text]);
+    expect(await admit(at(1, "api"), { reader })).toEqual([]);
+    expect(await admit(at(2, "late"), { reader })).toEqual([text]);
   });
 
   test("rejects a new resource created in the same second as the owner", async () => {
     const stored = { creationTimestamp: "2026-11-21T00:00:00Z", resourceVersion: "7" };
     const reader = createFakeReader(buildRetailCluster(), user({ name: "api" }, { name: "api", ...stored }));
     const fresh = { name: "aaa", creationTimestamp: "2026-11-21T00:00:00Z" };
-    expect(await getAdmissionMessages(userAdmission, user({ name: "api" }, fresh), { reader })).toEqual([
-      text,
-    ]);
+    expect(await admit(user({ name: "api" }, fresh), { reader })).toEqual([text]);
   });
 });
 
@@ -219,34 +171,34 @@ test("does not read the password Secret", async () => {
   const requests: string[] = [];
   const here = createFakeReader(buildRetailCluster());
   const get: typeof here.get = async (kind, ...named) => (requests.push(kind), here.get(kind, ...named));
-  expect(await getAdmissionMessages(userAdmission, next, { reader: { ...here, get } })).toEqual([]);
+  expect(await admit(next, { reader: { ...here, get } })).toEqual([]);
   expect(requests).toEqual(["MySQLCluster"]);
 });
 
-test.each<{ title: string; before: Spec; after: Spec; expectedMessages: string[] }>([
+test.each<{ title: string; before: Spec; after: Spec; expected: string[] }>([
   {
     title: "removing a database grant",
     before: { grants: [{ scope: "shop_eu.*", preset: "readOnly" }] },
     after: { grants: [] },
-    expectedMessages: ["plan: revoke: SELECT, SHOW VIEW on shop_eu.*"],
+    expected: ["plan: revoke: SELECT, SHOW VIEW on shop_eu.*"],
   },
   {
     title: "narrowing a grant to one table",
     before: { grants: [{ scope: "shop.*", preset: "readOnly" }] },
     after: { grants: [{ scope: "shop.orders", preset: "readOnly" }] },
-    expectedMessages: ["plan: revoke: SELECT, SHOW VIEW on shop.*"],
+    expected: ["plan: revoke: SELECT, SHOW VIEW on shop.*"],
   },
   {
     title: "widening a grant",
     before: grant("shop.orders", "SELECT"),
     after: grant("sh%.*", "SELECT", "INSERT"),
-    expectedMessages: [],
+    expected: [],
   },
   {
     title: "removing a host, a role and a global privilege",
     before: { ...grant("*.*", "PROCESS", "BACKUP_ADMIN"), hosts: ["%", "10.1.%"], roles: ["reader"] },
     after: grant("*.*", "PROCESS"),
-    expectedMessages: [
+    expected: [
       "plan: delete: account shop-api@10.1.% in MySQL",
       "plan: revoke: BACKUP_ADMIN on *.*",
       "plan: revoke: role reader",
@@ -256,12 +208,10 @@ test.each<{ title: string; before: Spec; after: Spec; expectedMessages: string[]
     title: "setting ensure: absent",
     before: grant("shop.*", "SELECT"),
     after: { ensure: "absent" },
-    expectedMessages: ["plan: delete: account shop-api@% in MySQL"],
+    expected: ["plan: delete: account shop-api@% in MySQL"],
   },
-])("the plan lists the access that is lost by $title", async ({ before, after, expectedMessages }) => {
-  expect(await getAdmissionMessages(userAdmission, user(after), { previous: user(before) })).toEqual(
-    expectedMessages,
-  );
+])("the plan lists the access that is lost by $title", async ({ before, after, expected }) => {
+  expect(await admit(user(after), { previous: user(before) })).toEqual(expected);
 });
 
 test("deleting a failed MySQLUser drops only the accounts that it created", async () => {

@@ -1,4 +1,3 @@
-/** Tests how `recover` selects a member after quorum loss. */
 import { beforeEach, expect, test } from "vitest";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { buildSampleCluster } from "../../../test/kit/controller/fakes";

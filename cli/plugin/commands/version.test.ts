@@ -16,12 +16,8 @@ beforeEach(() => {
   const spec = { template: { spec: { containers: [{ image: "porpoise:0.1.0" }] } } };
   api.put({ apiVersion: "apps/v1", kind: "Deployment", metadata: deployment, spec } as never);
   const pod = { namespace: "retail", name: "shop-1-0" };
-  api.put({
-    apiVersion: "v1",
-    kind: "Pod",
-    metadata: pod,
-    spec: { initContainers: [{ image: "porpoise:0.1.0" }] },
-  } as never);
+  const initContainers = [{ image: "porpoise:0.1.0" }];
+  api.put({ apiVersion: "v1", kind: "Pod", metadata: pod, spec: { initContainers } } as never);
 });
 
 test("version lists each component with its version", async () => {
