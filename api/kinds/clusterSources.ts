@@ -29,7 +29,6 @@ export function listCrossNamespaceSources({ metadata, spec }: Requester): CrossN
 export const isSameAccessRequest = (a: AccessApproval, b: AccessApproval): boolean =>
   a.action === b.action && a.cluster === b.cluster;
 
-/** The sources that a creation or an update introduces. */
 export function listAddedClusterSources(next: Requester, previous?: Requester): CrossNamespaceSource[] {
   const before = previous ? listCrossNamespaceSources(previous) : [];
   return listCrossNamespaceSources(next).filter(

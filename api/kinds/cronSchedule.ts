@@ -26,7 +26,6 @@ const REFERENCE_DATE = new Date(Date.UTC(2026, 0, 1));
 
 export interface CronScheduleProblem {
   readonly field: "schedule" | "timeZone";
-  /** What is wrong with the field. */
   readonly message: string;
 }
 

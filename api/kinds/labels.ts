@@ -1,5 +1,3 @@
-/** Labels and annotations. */
-
 export const LABEL = {
   name: "app.kubernetes.io/name",
   instance: "app.kubernetes.io/instance",

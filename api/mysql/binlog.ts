@@ -14,7 +14,6 @@ export const EVENT_HEADER_BYTES = 19;
 /** The part of a GTID event that is read. It covers the UUID, the number and a tag of up to 32 characters. */
 export const GTID_EVENT_PREFIX_BYTES = 128;
 
-/** The type codes of binary log events. */
 export const BINLOG_EVENT = {
   query: 2,
   stop: 3,

@@ -17,7 +17,6 @@ interface ImageFields {
 interface ComponentImage {
   /** The environment variable that sets the image for the whole installation. */
   readonly envVariable: string;
-  /** The equivalent chart value. */
   readonly chartValue: string;
   readonly defaultImage: string;
   /** Resolves the image for a cluster whose spec can influence it. `set` is the installation's image. */

@@ -73,7 +73,6 @@ export const listMysqlOptionNames = (version: string | number): readonly string[
   ...getSeriesOptions(version).options.keys(),
 ];
 
-/** The options of the newest series. */
 export const MYSQL_OPTION_NAMES = listMysqlOptionNames(NEWEST.version);
 
 /**

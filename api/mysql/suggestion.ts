@@ -1,4 +1,3 @@
-/** Suggests a remedy for an unknown MySQL option. */
 import { MYSQL_OPTION_NAMES } from "./options";
 
 /**

@@ -39,7 +39,6 @@ const GROUP_SWITCHOVER_DOWNTIME_MS = 300;
 export const getUsualSwitchoverMs = ({ topology }: Partial<Pick<Spec, "topology">>): number =>
   topology === "group" ? GROUP_SWITCHOVER_DOWNTIME_MS : SWITCHOVER_DOWNTIME_MS;
 
-/** A member whose pod must be recreated, and the reason. */
 export interface OutdatedMember {
   readonly name: string;
   readonly group: PodTemplateGroup;
@@ -359,11 +358,11 @@ function planResize(input: ChangePlanInput): ChangePlanStep[] {
 
 function planRestart(input: ChangePlanInput): ChangePlanStep[] {
   const old = listRemainingMembers(input).flatMap((change) => {
-    const need = findMemberRestartReason(change);
-    return need ? [{ ...change.desired, need }] : [];
+    const restartReason = findMemberRestartReason(change);
+    return restartReason ? [{ ...change.desired, restartReason }] : [];
   });
   if (old.length === 0) return [];
-  const outdatedMembers = old.map(({ name, group, need: restartReason }) => ({ name, group, restartReason }));
+  const outdatedMembers = old.map(({ name, group, restartReason }) => ({ name, group, restartReason }));
   const isOnDelete = input.desired.spec?.update.strategy === "onDelete";
   return [{ action: "restart", outdatedMembers, isOnDelete, ...buildRollingSequence(input, old, "restart") }];
 }

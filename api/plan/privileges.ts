@@ -52,14 +52,12 @@ export function listRevokedPrivileges(
   before: readonly DesiredGrant[],
   after: readonly DesiredGrant[],
 ): RevokedPrivileges[] {
-  const [oldGrants, newGrants] = [collectPrivileges(before, false), collectPrivileges(after, false)];
-  const lost = [...oldGrants.privileges].map(([grantScope, names]) => {
-    const left = [...newGrants.privileges].filter(([other]) => scopeContainsScope(other, grantScope));
+  const [held, granted] = [collectPrivileges(before, false), collectPrivileges(after, false)];
+  const lost = [...held.privileges].map(([grantScope, names]) => {
+    const left = [...granted.privileges].filter(([other]) => scopeContainsScope(other, grantScope));
     return { grantScope, names: [...names].filter((name) => !left.some(([, own]) => own.has(name))) };
   });
-  const dynamic = [...oldGrants.dynamicPrivileges.keys()].filter(
-    (name) => !newGrants.dynamicPrivileges.has(name),
-  );
+  const dynamic = [...held.dynamicPrivileges.keys()].filter((name) => !granted.dynamicPrivileges.has(name));
   return [...lost, { grantScope: GLOBAL_SCOPE, names: dynamic }]
     .filter(({ names }) => names.length > 0)
     .map(({ grantScope, names }) => ({ grantScope: grantScope.replace(/`|\\(?=_)/g, ""), names }));
@@ -68,10 +66,10 @@ export function listRevokedPrivileges(
 function collectPrivileges(grants: readonly DesiredGrant[], literal: boolean): ResolvedPrivileges {
   const privileges = new Map<string, Set<string>>();
   const dynamicPrivileges = new Map<string, boolean>();
-  for (const { scope, privilegeNames, grantOption } of grants.flatMap(expandPreset)) {
+  for (const { scope, names, grantOption } of grants.flatMap(expandPreset)) {
     const grantScope = parseGrantScope(scope, literal);
     const own = privileges.get(grantScope.text) ?? new Set<string>();
-    for (const name of privilegeNames.flatMap((one) => normalizePrivilege(one, grantScope)))
+    for (const name of names.flatMap((one) => normalizePrivilege(one, grantScope)))
       if (STATIC_PRIVILEGES.has(name)) own.add(name);
       else dynamicPrivileges.set(name, grantOption || (dynamicPrivileges.get(name) ?? false));
     if (grantOption) own.add(GRANT_OPTION);
@@ -82,7 +80,7 @@ function collectPrivileges(grants: readonly DesiredGrant[], literal: boolean): R
 
 interface ExpandedGrant {
   readonly scope: string;
-  readonly privilegeNames: readonly string[];
+  readonly names: readonly string[];
   readonly grantOption: boolean;
 }
 
@@ -92,13 +90,9 @@ function expandPreset({
   preset,
   grantOption = false,
 }: DesiredGrant): ExpandedGrant[] {
-  if (preset === undefined) return [{ scope, privilegeNames: privileges, grantOption }];
+  if (preset === undefined) return [{ scope, names: privileges, grantOption }];
   const isTable = scope !== GLOBAL_SCOPE && !scope.endsWith(".*");
-  return PRESETS[preset](isTable).map(([where, privilegeNames]) => ({
-    scope: where ?? scope,
-    privilegeNames,
-    grantOption,
-  }));
+  return PRESETS[preset](isTable).map(([where, names]) => ({ scope: where ?? scope, names, grantOption }));
 }
 
 /** Each preset yields pairs of scope and privileges. An undefined scope means the grant's own. */

@@ -1,4 +1,3 @@
-/** Decides which backups have expired under a schedule's retention policy. */
 import type { BackupRetentionPolicy } from "../wire/backups";
 import { MAX_CLOCK_SKEW_MS } from "./recoverable";
 

@@ -35,10 +35,7 @@ export interface ServiceDefinition {
 const defineStandardService = (
   buildName: (clusterName: string) => string,
   certificateScope: ServiceDefinition["certificateScope"],
-): ServiceDefinition => ({
-  listServices: (clusterName) => [{ name: buildName(clusterName) }],
-  certificateScope,
-});
+): ServiceDefinition => ({ listServices: (cluster) => [{ name: buildName(cluster) }], certificateScope });
 
 export const hasProxy = ({ proxy }: MySQLClusterSpec): boolean => (proxy?.type ?? "none") !== "none";
 

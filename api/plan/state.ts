@@ -86,11 +86,9 @@ export function buildUpdatePlanInput(
   resolveImage: (spec: Spec) => string,
   kubernetesMinor?: number,
 ): { readonly observed: PlanClusterState; readonly desired: PlanClusterState } {
-  const observed = buildConvergedState({ name, spec: before, resolveImage, kubernetesMinor });
-  return {
-    observed,
-    desired: buildDesiredState({ name, spec: after, resolveImage, kubernetesMinor }, before),
-  };
+  const common = { name, resolveImage, kubernetesMinor };
+  const observed = buildConvergedState({ ...common, spec: before });
+  return { observed, desired: buildDesiredState({ ...common, spec: after }, before) };
 }
 
 /** Returns the same pair of states for a cluster that does not exist yet. */
@@ -99,10 +97,8 @@ export function buildCreationPlanInput(
   spec: Spec,
   resolveImage: (spec: Spec) => string,
 ): { readonly observed: PlanClusterState; readonly desired: PlanClusterState } {
-  return {
-    observed: { members: [], services: [] },
-    desired: buildDesiredState({ name, spec, resolveImage }, spec),
-  };
+  const desired = buildDesiredState({ name, spec, resolveImage }, spec);
+  return { observed: { members: [], services: [] }, desired };
 }
 
 interface PlanStateInput {
@@ -180,12 +176,10 @@ function buildPodConfiguration(
   { spec, resolveImage, kubernetesMinor }: PlanStateInput,
 ): PodConfiguration {
   const [own, image] = [resolveGroupSpec(spec, group, ordinal), resolveImage(spec)];
+  const memory = getGroupMemoryBytes(spec, group, ordinal);
   return {
     template: serializePodTemplateFields(own, image),
-    options: computeEffectiveOptions(
-      collectRequestedOptions(spec),
-      getGroupMemoryBytes(spec, group, ordinal),
-    ),
+    options: computeEffectiveOptions(collectRequestedOptions(spec), memory),
     ...(kubernetesMinor !== undefined && {
       resizeInfo: {
         resources: own.resources,

@@ -1,4 +1,3 @@
-/** Determines which volumes must be expanded or replaced. */
 import { listDeclaredMembers, type PodTemplateGroup } from "../kinds/members";
 import type { MySQLCluster } from "../kinds/mysqlcluster";
 import { resourceNames } from "../kinds/names";

@@ -1,5 +1,3 @@
-/** The result of a check of the production policy. */
-
 export interface PolicyFinding {
   /** The path of a field of the MySQLCluster, or the kind of an object that is missing or unfit. */
   readonly field: string;

@@ -91,7 +91,7 @@ export function buildOperatorDeployment(
   const spec = manifest["spec"] as DeploymentSpec;
   const { template } = spec;
   const isWatcher = manifest.metadata.name === CONTROLLER_DEPLOYMENT_NAME;
-  const moduleSettings = buildModulePodSettings(options, {
+  const delivery = buildModulePodSettings(options, {
     packages: isWatcher ? packages : packages.filter(({ name }) => name === "module"),
     resources: OPERATOR_POD_RESOURCES[isWatcher ? "watcher" : "admission"],
   });
@@ -102,18 +102,12 @@ export function buildOperatorDeployment(
     nodeSelector: LINUX_NODE_SELECTOR,
     tolerations: TOLERATIONS,
     ...(!isWatcher && { topologySpreadConstraints: buildSpreadConstraints(template.metadata.labels) }),
-    ...(moduleSettings.installer && { initContainers: [moduleSettings.installer] }),
-    containers: template.spec.containers.map((one) =>
-      buildContainer(one, options, { isWatcher, moduleSettings }),
-    ),
+    ...(delivery.installer && { initContainers: [delivery.installer] }),
+    containers: template.spec.containers.map((one) => buildContainer(one, options, { isWatcher, delivery })),
     // This exceeds the time that a pod keeps serving after SIGTERM plus a slow request
     // (capabilities/core/startup/webhookServer.ts).
     terminationGracePeriodSeconds: 30,
-    volumes: [
-      buildCertificateVolume(isWatcher),
-      { name: "tmp", emptyDir: {} } as never,
-      ...moduleSettings.volumes,
-    ],
+    volumes: [buildCertificateVolume(isWatcher), { name: "tmp", emptyDir: {} } as never, ...delivery.volumes],
     securityContext: { ...template.spec.securityContext, seccompProfile: { type: "RuntimeDefault" } },
   };
   // Pepr's buildTimestamp is dropped, so that a release without changes restarts nothing.
@@ -141,10 +135,8 @@ export function findWebhookPort(manifest: KubernetesManifest): number | undefine
 /** Returns a Deployment's image if the user chose it, or undefined if it is the default. */
 export function findCustomOperatorImage(manifest: KubernetesManifest): string | undefined {
   const [container] = (manifest["spec"] as DeploymentSpec).template.spec.containers;
-  const choices: readonly string[] = [
-    COMPONENT_IMAGES.porpoise.envVariable,
-    COMPONENT_IMAGES.node.envVariable,
-  ];
+  const { porpoise, node } = COMPONENT_IMAGES;
+  const choices: readonly string[] = [porpoise.envVariable, node.envVariable];
   const isChosen = container?.env?.some(({ name, value = "" }) => choices.includes(name) && value !== "");
   return isChosen ? container?.image : undefined;
 }
@@ -176,17 +168,15 @@ export function annotateAgentRevision(
     const spec = manifest["spec"] as DeploymentSpec;
     const { metadata } = spec.template;
     const annotations = { ...metadata.annotations, "porpoise.dev/agent": revision };
-    return {
-      ...manifest,
-      spec: { ...spec, template: { ...spec.template, metadata: { ...metadata, annotations } } },
-    };
+    const template = { ...spec.template, metadata: { ...metadata, annotations } };
+    return { ...manifest, spec: { ...spec, template } };
   });
 }
 
 function buildContainer(
   generated: Container,
   options: InstallOptions,
-  { isWatcher, moduleSettings }: { readonly isWatcher: boolean; readonly moduleSettings: ModulePodSettings },
+  { isWatcher, delivery }: { readonly isWatcher: boolean; readonly delivery: ModulePodSettings },
 ): Container {
   // Probe Porpoise's own health endpoints (capabilities/core/startup/healthServer.ts). Pepr's /healthz passes even
   // when other parts of the process have failed.
@@ -197,12 +187,12 @@ function buildContainer(
   const tuned = {
     ...generated,
     imagePullPolicy: "IfNotPresent",
-    ...moduleSettings.container,
+    ...delivery.container,
     env: [
       ...(generated.env ?? []),
       ...(isWatcher ? [] : [{ name: "PEPR_API_PATH", value: WEBHOOK_API_PATH }]),
       // The Porpoise image sets this variable, but a standard Node.js image does not.
-      ...(moduleSettings.installer ? [{ name: "NODE_ENV", value: "production" }] : []),
+      ...(delivery.installer ? [{ name: "NODE_ENV", value: "production" }] : []),
       ...(isWatcher ? [OPENSHIFT_SCC_VARIABLE] : []),
       // These come last, because the chart appends the optional ones.
       ...buildEnvironment(options),
@@ -221,7 +211,7 @@ function buildContainer(
     volumeMounts: [
       ...(generated.volumeMounts ?? []).filter(({ name }) => name === "tls-certs"),
       { name: "tmp", mountPath: "/tmp" },
-      ...moduleSettings.mounts,
+      ...delivery.mounts,
     ],
   };
   return tuned;

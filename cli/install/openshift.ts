@@ -1,4 +1,3 @@
-/** The additional permissions that OpenShift requires. */
 import {
   PEPR_MODULE_NAME,
   OPERATOR_NAMESPACE,

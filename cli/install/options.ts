@@ -1,4 +1,3 @@
-/** Parses the installation options from environment variables. */
 import { isIP } from "node:net";
 import { readImageOverrides, readInstallationImages } from "../../api/mysql/images";
 import { findNodeVersionProblem } from "../../api/mysql/nodeVersion";

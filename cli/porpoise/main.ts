@@ -1,4 +1,3 @@
-/** Entry point of the packaged `porpoise` command. */
 import { loadPackagedRelease } from "./packaged";
 import { runInstallerCli } from "./run";
 

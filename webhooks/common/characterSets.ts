@@ -1,4 +1,3 @@
-/** Checks the character set and collation of a database. */
 import { createAdvice, rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
 import {
   belongsToCharset,

@@ -1,4 +1,3 @@
-/** Estimates the size and duration of cloning data to members. */
 import { getCloneBandwidthMibPerS, type CloneDonorRole } from "../../api/mysql/clone";
 import { formatApproximateDuration } from "../../api/kinds/duration";
 import type { MySQLClusterStatus } from "../../api/kinds/mysqlcluster";

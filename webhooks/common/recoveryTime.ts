@@ -1,5 +1,3 @@
-/** Checks the target time of a point-in-time recovery. */
-
 /** Checks the day explicitly, because JavaScript parses 30 February as 2 March. */
 export function isValidTimestamp(time: string): boolean {
   const [year = 0, month = 0, day = 0] = time.slice(0, 10).split("-").map(Number);

@@ -1,4 +1,3 @@
-/** Admission rules for MySQLBackup. */
 import { allowsNamespace } from "../../api/kinds/allowedNamespaces";
 import { dependsOnBackup, describeDifferentials, type MySQLBackup } from "../../api/kinds/mysqlbackup";
 import { createAdvice, createPlanEntry, rejectField, type ValidationProblem } from "../../api/kinds/problem";

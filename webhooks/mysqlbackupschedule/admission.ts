@@ -1,4 +1,3 @@
-/** Admission rules for MySQLBackupSchedule. */
 import type { MySQLBackupSchedule } from "../../api/kinds/mysqlbackupschedule";
 import { createAdvice, createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";
 import { createAdmissionHandlers, type AdmissionChange, type AdmissionRule } from "../common/admission";

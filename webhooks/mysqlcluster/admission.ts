@@ -1,4 +1,3 @@
-/** Admission handlers for MySQLCluster. */
 import { listAllowedNamespaces } from "../../api/kinds/allowedNamespaces";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { readPinnedMysqlRepository, COMPONENT_IMAGES } from "../../api/mysql/images";

@@ -1,4 +1,3 @@
-/** Validates spec.imageCatalog and spec.maintenance. */
 import { validateCronSchedule } from "../../api/kinds/cronSchedule";
 import { rejectField, type ValidationProblem } from "../../api/kinds/problem";
 import type { MaintenanceWindows } from "../../api/plan/windows";

@@ -1,4 +1,3 @@
-/** Estimates how much data new members clone, and how long that takes. */
 import type { DefaultedMySQLClusterSpec, MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { usesEphemeralStorage } from "../../api/kinds/ephemeralStorage";
 import type { PlanStepOfKind } from "../../api/plan/plan";

@@ -1,4 +1,3 @@
-/** Rules and plan for deleting a cluster. */
 import { resolveArchiveSettings } from "../../api/kinds/archiveSettings";
 import { listDeletedVoterVolumes } from "../../api/kinds/members";
 import { applyClusterDefaults, type MySQLCluster } from "../../api/kinds/mysqlcluster";

@@ -62,17 +62,10 @@ function rejectVolumeSettings({ spec }: MySQLCluster): ValidationProblem[] {
     [["bootstrap", "clone"], spec.bootstrap?.clone],
     [["bootstrap", "init"], bootstrapsWithSql(spec) ? spec.bootstrap?.init : undefined],
   ];
+  const problem = "requires persistent volumes and cannot be combined with storage.emptyDir";
   const remedy = "Remove one of the two.";
   return fields.flatMap(([path, got]) =>
-    got === undefined
-      ? []
-      : [
-          rejectField(
-            ["spec", ...path],
-            "requires persistent volumes and cannot be combined with storage.emptyDir",
-            { got, remedy },
-          ),
-        ],
+    got === undefined ? [] : [rejectField(["spec", ...path], problem, { got, remedy })],
   );
 }
 
@@ -99,20 +92,14 @@ function validateSizeLimit(spec: DefaultedMySQLClusterSpec): ValidationProblem[]
   if (medium === "Memory")
     return sizeLimit === undefined ? [MISSING_SIZE_LIMIT] : validateMemoryFit(spec, sizeLimit);
   const ephemeral = spec.resources.limits?.["ephemeral-storage"];
+  const limitPath = ["spec", "resources", "limits", "ephemeral-storage"];
   const problem = "Kubernetes would evict all instances at about the same time when they reach this limit";
   const remedy = "Remove it, or set emptyDir.medium: Memory.";
   return [
     ...(sizeLimit === undefined
       ? []
       : [rejectField([...AT, "sizeLimit"], problem, { got: sizeLimit, remedy })]),
-    ...(ephemeral === undefined
-      ? []
-      : [
-          rejectField(["spec", "resources", "limits", "ephemeral-storage"], problem, {
-            got: ephemeral,
-            remedy,
-          }),
-        ]),
+    ...(ephemeral === undefined ? [] : [rejectField(limitPath, problem, { got: ephemeral, remedy })]),
   ];
 }
 
@@ -129,20 +116,13 @@ function validateMemoryFit(spec: DefaultedMySQLClusterSpec, sizeLimit: string): 
   const found = groups.flatMap((group): ValidationProblem[] => {
     const memory = getGroupMemoryBytes(spec, group);
     const options = computeEffectiveOptions(collectRequestedOptions(resolveGroupSpec(spec, group)), memory);
-    const getOptionBytes = (option: string) => parseQuantity(options[option] ?? "0");
-    const [pool, redo] = [
-      getOptionBytes("innodb_buffer_pool_size"),
-      getOptionBytes("innodb_redo_log_capacity"),
-    ];
+    const getBytes = (option: string) => parseQuantity(options[option] ?? "0");
+    const [pool, redo] = [getBytes("innodb_buffer_pool_size"), getBytes("innodb_redo_log_capacity")];
     const limit = parseQuantity(sizeLimit);
     if (limit < redo + HEADROOM_BYTES) {
       const remedy = `Set ${formatQuantity(redo + HEADROOM_BYTES)} or more, or a smaller innodb_redo_log_capacity.`;
-      return [
-        rejectField([...AT, "sizeLimit"], "is too small for both the redo log and the data", {
-          got: sizeLimit,
-          remedy,
-        }),
-      ];
+      const problem = "is too small for both the redo log and the data";
+      return [rejectField([...AT, "sizeLimit"], problem, { got: sizeLimit, remedy })];
     }
     if (limit + pool + HEADROOM_BYTES <= memory) return [];
     const problem = `does not fit into ${formatQuantity(memory)} of memory together with the ${formatQuantity(pool)} buffer pool`;

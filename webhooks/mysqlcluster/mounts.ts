@@ -1,4 +1,3 @@
-/** Validates user-supplied volumes and their mounts. */
 import { createAdvice, rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
 import { POD_PATHS } from "../../api/wire/paths";
 import {
@@ -26,6 +25,8 @@ export function validatePodVolumes(pod: PodSettingsBlock): ValidationProblem[] {
   // Inherited mounts are validated where they are declared, unless this pod replaces the volumes that they
   // need.
   const lists = settings.volumes ? effectiveSettings : settings;
+  const mountsPath = [...fieldPath, "volumeMounts"];
+  const context = { volumeNames, reservedNames };
   return [
     ...volumes.flatMap(({ name }, i) =>
       reservedNames.volumes.includes(name)
@@ -33,22 +34,14 @@ export function validatePodVolumes(pod: PodSettingsBlock): ValidationProblem[] {
         : validateDnsLabel([...fieldPath, "volumes", i, "name"], name),
     ),
     ...rejectHostPaths(volumes, [...fieldPath, "volumes"]),
-    ...rejectReservedMountPaths(
-      settings.volumeMounts ?? [],
-      [...fieldPath, "volumeMounts"],
-      reservedNames.folders,
-    ),
-    ...validateMountedVolumes(lists.volumeMounts ?? [], [...fieldPath, "volumeMounts"], {
-      volumeNames,
-      reservedNames,
-    }),
+    ...rejectReservedMountPaths(settings.volumeMounts ?? [], mountsPath, reservedNames.folders),
+    ...validateMountedVolumes(lists.volumeMounts ?? [], mountsPath, context),
     ...(["initContainers", "sidecars"] as const).flatMap((field) => {
       const containers: readonly UserContainer[] = lists[field] ?? [];
       return containers.flatMap(({ volumeMounts }, i) => {
         const here = [...fieldPath, field, i, "volumeMounts"];
         return validateMountedVolumes(volumeMounts ?? [], here, {
-          volumeNames,
-          reservedNames,
+          ...context,
           mayReadData: group !== undefined,
         });
       });

@@ -95,7 +95,6 @@ function describeCreation(name: string, after: Spec, engine: (spec: Spec) => str
   ];
 }
 
-/** Describes pausing, resuming, stopping and starting the cluster. */
 function describeLifecycleStep(step: ChangePlanStep, cluster: string): ValidationProblem[] {
   switch (step.action) {
     case "wait":

@@ -1,5 +1,3 @@
-/** Formatting helpers for the lines of a change plan. */
-
 /** The space left after "plan: ". api/kinds/problem.ts wraps warnings at 120 characters. */
 const MAX_PLAN_LINE_LENGTH = 114;
 

@@ -1,4 +1,3 @@
-/** Validates user-supplied pod settings. */
 import { POD_ENV } from "../../api/wire/paths";
 import { createAdvice, rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
 import { warnSharedVolumeClaims } from "./mounts";

@@ -105,11 +105,8 @@ const getNodeSelection = ({ proxy, pod }: MySQLClusterSpec) => ({
 const isLocalPerNode = (spec: MySQLClusterSpec): boolean =>
   hasPerNodeProxies(spec) && requestsLocalProxyTraffic(spec);
 
-export function describePlacementChange(
-  clusterName: string,
-  { before, after }: SpecChange,
-): ValidationProblem[] {
-  const name = resourceNames.proxy(clusterName);
+export function describePlacementChange(cluster: string, { before, after }: SpecChange): ValidationProblem[] {
+  const name = resourceNames.proxy(cluster);
   const isPerNode = hasPerNodeProxies(after);
   const lines: ValidationProblem[] = [];
   const plan = (text: string) => lines.push(createPlanEntry(PLACEMENT, `proxy: ${text}`));

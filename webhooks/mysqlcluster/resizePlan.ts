@@ -1,4 +1,3 @@
-/** Describes in-place changes to CPU and memory in the change plan. */
 import { listChangedFields } from "../../api/plan/diff";
 import { resolveGroupSpec } from "../../api/plan/groups";
 import { INSTANCES_GROUP } from "../../api/kinds/members";

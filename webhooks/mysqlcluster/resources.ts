@@ -1,4 +1,3 @@
-/** Validates CPU and memory settings. */
 import { resolveGroupSpec } from "../../api/plan/groups";
 import { INSTANCES_GROUP, WITNESS_GROUP } from "../../api/kinds/members";
 import { applyClusterDefaults, type DefaultedMySQLClusterSpec } from "../../api/kinds/mysqlcluster";

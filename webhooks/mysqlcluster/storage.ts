@@ -137,10 +137,8 @@ function findClassOverride(
   const index = overrides.findIndex(
     ({ ordinals }) => group === INSTANCES_GROUP && ordinals.includes(ordinal),
   );
-  const desiredClass = overrides[index]?.storage?.storageClass;
-  return desiredClass === undefined
-    ? undefined
-    : { field: `spec.overrides[${index}].storage`, wanted: desiredClass };
+  const wanted = overrides[index]?.storage?.storageClass;
+  return wanted === undefined ? undefined : { field: `spec.overrides[${index}].storage`, wanted };
 }
 
 /** An unfinished move could never finish without a dispensable instance. */
@@ -194,7 +192,6 @@ export function validateStorageClass(change: ClusterAdmissionChange): Validation
   ];
 }
 
-/** Validates the size and class of each existing pool's volumes. */
 export function validatePoolStorage(change: ClusterAdmissionChange): ValidationProblem[] {
   const { next, previous } = change;
   if (previous === undefined) return [];

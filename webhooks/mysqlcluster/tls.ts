@@ -1,4 +1,3 @@
-/** Validates certificate settings. */
 import { parseDurationMs } from "../../api/kinds/duration";
 import { applyClusterDefaults } from "../../api/kinds/mysqlcluster";
 import { hasSpecValueChanged } from "../../api/plan/diff";

@@ -1,4 +1,3 @@
-/** Advice about topology and the number of voters. */
 import { countToleratedFailures } from "../../api/plan/quorum";
 import { applyClusterDefaults } from "../../api/kinds/mysqlcluster";
 import { createAdvice, type ValidationProblem } from "../../api/kinds/problem";

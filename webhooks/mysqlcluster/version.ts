@@ -1,4 +1,3 @@
-/** Validates MySQL versions and upgrade paths. */
 import { applyClusterDefaults, type MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { createAdvice, rejectField, type ValidationProblem } from "../../api/kinds/problem";
 import { getCurrentAdoptedImage } from "../../api/mysql/catalog";
@@ -51,13 +50,9 @@ export function warnUnpinnedPatchVersion({ next, facts }: ClusterAdmissionChange
   return [createAdvice(PATH, text)];
 }
 
-function validateUpgradePath(
-  before: string,
-  version: string,
-  downgradeAllowed: boolean,
-): ValidationProblem[] {
+function validateUpgradePath(before: string, version: string, mayDowngrade: boolean): ValidationProblem[] {
   const got = `${before} -> ${version}`;
-  if (isForbiddenDowngrade(before, version, downgradeAllowed)) {
+  if (isForbiddenDowngrade(before, version, mayDowngrade)) {
     const remedy = `Restore ${article(version)} ${version} backup.`;
     return [rejectField(PATH, "cannot be downgraded", { got, remedy })];
   }

@@ -1,4 +1,3 @@
-/** Describes volume expansion and replacement in the change plan. */
 import type { VolumeExpansionStep } from "../../api/plan/volumeChanges";
 import { INSTANCES_GROUP } from "../../api/kinds/members";
 import { createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";

@@ -1,4 +1,3 @@
-/** Admission rules for MySQLDatabase. */
 import { listPrivilegedDatabaseRequests } from "../../api/mysql/crossNamespacePolicy";
 import { getDatabaseName, type MySQLDatabase } from "../../api/kinds/mysqldatabase";
 import { createPlanEntry, rejectField, type ValidationProblem } from "../../api/kinds/problem";

@@ -1,4 +1,3 @@
-/** Admission handlers for MySQLOperation. */
 import type { MySQLOperation } from "../../api/kinds/mysqloperation";
 import type { ValidationProblem } from "../../api/kinds/problem";
 import { createAdmissionHandlers, type AdmissionDefinition } from "../common/admission";

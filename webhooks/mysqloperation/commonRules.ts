@@ -1,4 +1,3 @@
-/** Rules that apply to every type of operation. */
 import {
   isSupportedOperationType,
   MAX_OPERATION_TIMEOUT,
@@ -12,7 +11,6 @@ import { isNewOperation, type OperationAdmissionChange } from "./facts";
 import { rejectIfClusterStopped } from "./typeRules";
 import { RULES_BY_OPERATION_TYPE } from "./rulesByType";
 
-/** Checks that the cluster's state allows this type of operation. */
 export function validateOperationPreconditions(change: OperationAdmissionChange): ValidationProblem[] {
   const { next, facts } = change;
   if (!isNewOperation(change) || !facts.cluster) return [];
@@ -34,7 +32,6 @@ export function validateForceFlag(change: OperationAdmissionChange): ValidationP
 /** Returns text such as "restart, rebuild and fence". */
 const joinWithAnd = (names: readonly string[]): string => names.join(", ").replace(/, ([^,]*)$/, " and $1");
 
-/** Validates the type-specific block of the spec. */
 export function validateOperationParameters(change: OperationAdmissionChange): ValidationProblem[] {
   return isNewOperation(change)
     ? [...(RULES_BY_OPERATION_TYPE[change.next.spec.type]?.validateParameters?.(change) ?? [])]

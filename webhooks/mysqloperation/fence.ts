@@ -1,4 +1,3 @@
-/** Rules for the fence and unfence operations. */
 import { readFencedInstances } from "../../api/kinds/fences";
 import { rejectField, type ValidationProblem } from "../../api/kinds/problem";
 import {

@@ -1,4 +1,3 @@
-/** Describes what an accepted operation will do. */
 import type { MySQLOperation } from "../../api/kinds/mysqloperation";
 import { createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";
 import { getClusterWithMembers, type OperationAdmissionChange } from "./facts";

@@ -124,13 +124,8 @@ function describeRebuild(
   );
   const { storage, config } = applyClusterDefaults(cluster.spec);
   const donor = names.every(hasDonor) ? "replica" : "primary";
-  const copy = formatCloneEstimate({
-    cloneCount: names.length,
-    volumeSize: storage.size,
-    status,
-    donor,
-    config,
-  });
+  const cloneCount = names.length;
+  const copy = formatCloneEstimate({ cloneCount, volumeSize: storage.size, status, donor, config });
   const orderNote = names.length > 1 ? ", one at a time" : "";
   const erasedVolumes = usesEphemeralStorage(cluster.spec) ? [] : describeErasedVolumes(names);
   return [...each, ...(copy === undefined ? [] : [`clone: ${copy}${orderNote}`]), ...erasedVolumes];

@@ -32,10 +32,7 @@ export const reconfigureRules: OperationTypeRules = {
       .map(({ message }) => message),
 };
 
-function validateOptions({
-  next,
-  facts: { cluster },
-}: OperationAdmissionChange): readonly ValidationProblem[] {
+function validateOptions({ next, facts: { cluster } }: OperationAdmissionChange): ValidationProblem[] {
   if (!cluster) return [];
   const errors = reviewAsClusterChange(next, cluster).filter(({ severity }) => severity !== "plan");
   return [
@@ -44,10 +41,7 @@ function validateOptions({
   ];
 }
 
-function reviewAsClusterChange(
-  operation: MySQLOperation,
-  cluster: MySQLCluster,
-): readonly ValidationProblem[] {
+function reviewAsClusterChange(operation: MySQLOperation, cluster: MySQLCluster): ValidationProblem[] {
   const config = { ...cluster.spec.config, ...getOptionChanges(operation, cluster) };
   return reviewClusterChange({ ...cluster, spec: { ...cluster.spec, config } }, cluster);
 }
@@ -65,10 +59,7 @@ function relocateProblem(problem: ValidationProblem, { metadata }: MySQLCluster)
 }
 
 /** A previous value that does not fit into the status could not be rolled back. */
-function rejectLongPreviousValues(
-  operation: MySQLOperation,
-  cluster: MySQLCluster,
-): readonly ValidationProblem[] {
+function rejectLongPreviousValues(operation: MySQLOperation, cluster: MySQLCluster): ValidationProblem[] {
   const config = cluster.spec.config ?? {};
   const long = Object.keys(getOptionChanges(operation, cluster)).filter(
     (key) => serializeOptionValue(config[key]).length > MAX_PREVIOUS_VALUE_LENGTH,
@@ -78,10 +69,7 @@ function rejectLongPreviousValues(
   return long.map((key) => rejectField([...CONFIG, key], description, { remedy }));
 }
 
-function warnManagedOptions({
-  next,
-  facts: { cluster },
-}: OperationAdmissionChange): readonly ValidationProblem[] {
+function warnManagedOptions({ next, facts: { cluster } }: OperationAdmissionChange): ValidationProblem[] {
   if (!cluster) return [];
   const tools = mapFieldsToGitOpsTools(cluster);
   return Object.keys(getOptionChanges(next, cluster)).flatMap((key) => {

@@ -1,4 +1,3 @@
-/** The operation types that have their own admission rules. */
 import type { OperationType } from "../../api/kinds/mysqloperation";
 import { failoverRules } from "./failover";
 import { fenceRules, unfenceRules } from "./fence";

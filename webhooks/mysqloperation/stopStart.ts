@@ -1,4 +1,3 @@
-/** Rules for the stop and start operations. */
 import { listDeletedVoterVolumes } from "../../api/kinds/members";
 import { formatCount } from "../../utils/formatCount";
 import type { ClusterWithMembers } from "./facts";

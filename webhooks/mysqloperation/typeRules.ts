@@ -8,7 +8,6 @@ export interface OperationTypeRules {
   readonly supportsForce?: true;
   /** Validates the cluster's state. By default, the cluster must not be stopped. */
   validateCluster?(cluster: MySQLCluster, operation: MySQLOperation): readonly ValidationProblem[];
-  /** Validates the type-specific block of the spec. */
   validateParameters?(change: OperationAdmissionChange): readonly ValidationProblem[];
   describePlan?(operation: MySQLOperation, known: ClusterWithMembers): readonly string[];
 }

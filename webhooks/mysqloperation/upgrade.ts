@@ -31,10 +31,7 @@ export const upgradeOperationRules: OperationTypeRules = {
   },
 };
 
-function reviewAsClusterChange(
-  { spec }: MySQLOperation,
-  cluster: MySQLCluster,
-): readonly ValidationProblem[] {
+function reviewAsClusterChange({ spec }: MySQLOperation, cluster: MySQLCluster): ValidationProblem[] {
   const { version, image } = spec.upgrade ?? {};
   const next = {
     ...cluster.spec,
@@ -45,10 +42,7 @@ function reviewAsClusterChange(
 }
 
 /** A cluster with a custom image would keep running that image, regardless of the version. */
-function requireNewImage({
-  next,
-  facts: { cluster },
-}: OperationAdmissionChange): readonly ValidationProblem[] {
+function requireNewImage({ next, facts: { cluster } }: OperationAdmissionChange): ValidationProblem[] {
   const { version, image } = next.spec.upgrade ?? {};
   if (cluster?.spec.image === undefined || image !== undefined) return [];
   const description = `is required, because ${cluster.metadata.name} uses the custom image ${cluster.spec.image}`;
@@ -57,10 +51,7 @@ function requireNewImage({
   ];
 }
 
-function validateTargetVersion({
-  next,
-  facts: { cluster },
-}: OperationAdmissionChange): readonly ValidationProblem[] {
+function validateTargetVersion({ next, facts: { cluster } }: OperationAdmissionChange): ValidationProblem[] {
   if (!cluster) return [];
   const { version = "", checkOnly } = next.spec.upgrade ?? {};
   // The check reports these options itself, together with everything else that it finds.
@@ -85,10 +76,7 @@ function relocateProblem(problem: ValidationProblem, { metadata }: MySQLCluster)
   return { ...problem, path: [...BLOCK, "version"], message };
 }
 
-function warnManagedVersion({
-  next,
-  facts: { cluster },
-}: OperationAdmissionChange): readonly ValidationProblem[] {
+function warnManagedVersion({ next, facts: { cluster } }: OperationAdmissionChange): ValidationProblem[] {
   if (!cluster || next.spec.upgrade?.checkOnly === true) return [];
   const tool = mapFieldsToGitOpsTools(cluster).get("spec.version");
   return tool === undefined ? [] : [warnGitOpsManagedField("spec.version", tool)];

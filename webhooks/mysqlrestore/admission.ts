@@ -1,4 +1,3 @@
-/** Admission handlers for MySQLRestore. */
 import { listPrivilegedRestoreRequests } from "../../api/mysql/crossNamespacePolicy";
 import type { MySQLRestore } from "../../api/kinds/mysqlrestore";
 import type { ValidationProblem } from "../../api/kinds/problem";

@@ -1,4 +1,3 @@
-/** The Kubernetes objects that the MySQLRestore rules need. */
 import type { BackupResourceView } from "../../api/plan/bootstrapSource";
 import type { ReferencedClusterFacts } from "../common/cluster";
 import type { LookupResult } from "../common/reader";

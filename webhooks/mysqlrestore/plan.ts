@@ -1,4 +1,3 @@
-/** Describes what an in-place restore will do. */
 import { describeRestoreSource } from "../../api/plan/bootstrapSource";
 import type { MySQLRestore } from "../../api/kinds/mysqlrestore";
 import { createAdvice, createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";

@@ -1,4 +1,3 @@
-/** Validation rules for an in-place restore. */
 import type { MySQLRestore } from "../../api/kinds/mysqlrestore";
 import { isExternalSourceName } from "../../api/kinds/externalSource";
 import { usesEphemeralStorage } from "../../api/kinds/ephemeralStorage";

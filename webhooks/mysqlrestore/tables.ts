@@ -1,4 +1,3 @@
-/** Validation rules for a restore of individual tables. */
 import type { MySQLRestore } from "../../api/kinds/mysqlrestore";
 import { rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
 import { isReservedDatabase } from "../../api/kinds/reservedNames";

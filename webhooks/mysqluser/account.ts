@@ -1,4 +1,3 @@
-/** Validates the name and ownership of a MySQL account. */
 import { MySQLUserDefaults } from "../../api/generated/mysqluser";
 import { getAccountName, type MySQLUser } from "../../api/kinds/mysqluser";
 import { createAdvice, rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";

@@ -1,4 +1,3 @@
-/** Admission handlers for MySQLUser. */
 import { listPrivilegedUserRequests } from "../../api/mysql/crossNamespacePolicy";
 import type { MySQLUser } from "../../api/kinds/mysqluser";
 import type { ValidationProblem } from "../../api/kinds/problem";

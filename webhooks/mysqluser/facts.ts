@@ -1,4 +1,3 @@
-/** The Kubernetes objects that the MySQLUser rules need. */
 import type { MySQLUser } from "../../api/kinds/mysqluser";
 import type { ReferencedClusterFacts } from "../common/cluster";
 

@@ -1,5 +1,3 @@
-/** Requests and responses of the console's forms. */
-
 export const CONSOLE_ACTIONS = [
   ...["create", "change", "switchover", "backup", "restore"],
   // These apply to an operation or restore that is in progress.
@@ -24,7 +22,6 @@ export interface DryRunResponse {
   readonly rejection?: string;
 }
 
-/** The object that was created or changed. */
 export interface AppliedResourceRef {
   readonly kind: string;
   readonly namespace: string;

@@ -1,5 +1,3 @@
-/** Geometry of the console's line charts. */
-
 export interface ChartSample {
   readonly atMs: number;
   /** An undefined value leaves a gap in the line. */

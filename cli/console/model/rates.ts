@@ -1,4 +1,3 @@
-/** Derives rates from the counters of consecutive polls. */
 import type { ChartSample } from "./chart";
 import type { LiveClusterMetrics, LiveMemberMetrics } from "./wire";
 

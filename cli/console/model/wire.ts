@@ -48,10 +48,8 @@ export interface SessionsResponse {
   readonly lines: readonly string[];
 }
 
-/** The response to any failed request. */
 export interface ConsoleErrorResponse {
   readonly message: string;
-  /** True if the request failed because of a missing permission. */
   readonly forbidden: boolean;
 }
 

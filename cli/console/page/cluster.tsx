@@ -1,4 +1,3 @@
-/** The details page of one cluster. */
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { formatAge } from "../../plugin/framework/times";

@@ -1,4 +1,3 @@
-/** The start page, which lists all clusters. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";

@@ -1,4 +1,3 @@
-/** Small components shared by several pages. */
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { formatTimestampWithAge, formatUtcTimestamp } from "../../plugin/framework/times";

@@ -1,4 +1,3 @@
-/** Form controls. */
 import type { ComponentChildren, JSX } from "preact";
 import { useId } from "preact/hooks";
 

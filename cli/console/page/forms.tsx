@@ -1,4 +1,3 @@
-/** Forms that act on an existing cluster. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { applyClusterDefaults } from "../../../api/kinds/mysqlcluster";

@@ -1,4 +1,3 @@
-/** Entry point of the console's web page. */
 import { render, type JSX } from "preact";
 import type { KubeContextResponse } from "../model/wire";
 import { ActionProgressPage } from "./actionProgress";

@@ -1,4 +1,3 @@
-/** The restore form, which selects the source and the destination. */
 import type { JSX } from "preact";
 import { describeBackupSize, type MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";

@@ -19,23 +19,23 @@ interface ConsoleOptions {
 }
 
 export const startConsole = async (
-  dependencies: ConsoleDependencies,
+  deps: ConsoleDependencies,
   { port, files }: ConsoleOptions = {},
 ): Promise<RunningConsoleServer> =>
-  startConsoleServer(files ?? (await loadPageFiles()), createRouter(dependencies), port);
+  startConsoleServer(files ?? (await loadPageFiles()), createRouter(deps), port);
 
-function createRouter(dependencies: ConsoleDependencies): ConsoleApiRouter {
+function createRouter(deps: ConsoleDependencies): ConsoleApiRouter {
   return (path, query, body) => {
-    if (path === "api/overview") return handleClusterList(dependencies);
-    if (path === "api/surroundings") return Promise.resolve({ context: dependencies.connection.context });
-    if (path === "api/cluster") return handleClusterDetails(dependencies, query);
-    if (path === "api/live") return handleLiveMetrics(dependencies, query);
-    if (path === "api/statements") return handleTopQueries(dependencies, query);
-    if (path === "api/sessions") return handleSessions(dependencies, query);
-    if (path === "api/act") return handleActionProgress(dependencies, query);
+    if (path === "api/overview") return handleClusterList(deps);
+    if (path === "api/surroundings") return Promise.resolve({ context: deps.connection.context });
+    if (path === "api/cluster") return handleClusterDetails(deps, query);
+    if (path === "api/live") return handleLiveMetrics(deps, query);
+    if (path === "api/statements") return handleTopQueries(deps, query);
+    if (path === "api/sessions") return handleSessions(deps, query);
+    if (path === "api/act") return handleActionProgress(deps, query);
     if (body === undefined) return undefined;
-    if (path === "api/try") return handleActionDryRun(dependencies, body);
-    if (path === "api/do") return handleActionSubmit(dependencies, body);
+    if (path === "api/try") return handleActionDryRun(deps, body);
+    if (path === "api/do") return handleActionSubmit(deps, body);
     return undefined;
   };
 }

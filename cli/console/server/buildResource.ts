@@ -40,7 +40,7 @@ export function parseActionRequest(body: unknown): ConsoleActionRequest {
 
 /** @throws CliError if a field is invalid or the cluster does not exist */
 export async function buildResourceChange(
-  dependencies: ConsoleDependencies,
+  deps: ConsoleDependencies,
   { action, namespace, name, fields }: ConsoleActionRequest,
 ): Promise<ResourceCreateOrPatch> {
   const buildRef = (kind: string): KubeObjectRef => ({ apiVersion: API_VERSION, kind, namespace, name });
@@ -56,8 +56,8 @@ export async function buildResourceChange(
     if (!spec) throw createUsageError("No changes yet.");
     return { ref: buildRef(MYSQLCLUSTER_KIND), patch: { spec } };
   }
-  const cluster = await getRequestedCluster(dependencies, new URLSearchParams({ namespace, name }));
-  const nowMs = dependencies.nowMs();
+  const cluster = await getRequestedCluster(deps, new URLSearchParams({ namespace, name }));
+  const nowMs = deps.nowMs();
   if (action === "switchover") {
     const to = readField(fields, "to");
     const details = { type: "switchover", ...(to && { switchover: { to } }) } as const;
@@ -68,7 +68,7 @@ export async function buildResourceChange(
     if (problem !== undefined) throw createUsageError(problem);
     return { object: buildBackupResource(cluster, readBackupOptions(fields), nowMs) };
   }
-  const origin = await resolveRestoreSource(dependencies, cluster, fields);
+  const origin = await resolveRestoreSource(deps, cluster, fields);
   const into = readField(fields, "into");
   if (fields["where"] !== "here") {
     if (into === undefined) throw createUsageError("Enter a name for the new cluster.");
@@ -114,17 +114,17 @@ function readBackupOptions(fields: ConsoleActionRequest["fields"]) {
 }
 
 async function resolveRestoreSource(
-  dependencies: ConsoleDependencies,
+  deps: ConsoleDependencies,
   cluster: Parameters<typeof selectBaseBackup>[1],
   fields: ConsoleActionRequest["fields"],
 ) {
   const [backup, time] = [readField(fields, "backup"), readField(fields, "time")];
   if (backup !== undefined) return { backup, to: undefined };
   if (time === undefined) throw createUsageError("Choose a point in time or a backup.");
-  const to: PointInTimeTarget = { time: parseTargetTime(time, dependencies.nowMs()) };
+  const to: PointInTimeTarget = { time: parseTargetTime(time, deps.nowMs()) };
   const { namespace } = cluster.metadata;
   const kind = { apiVersion: API_VERSION, kind: MYSQLBACKUP_KIND, namespace } as const;
-  const backups = await dependencies.connection.api.list<MySQLBackup>(kind);
+  const backups = await deps.connection.api.list<MySQLBackup>(kind);
   return { backup: selectBaseBackup(to, cluster, backups).metadata.name, to };
 }
 

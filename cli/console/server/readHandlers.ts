@@ -1,4 +1,3 @@
-/** Handlers for the console's read-only API requests. */
 import { MYSQLCLUSTER_KIND, type MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";
 import type { SessionList } from "../../../api/wire/sessions";
@@ -68,45 +67,38 @@ export async function handleClusterList({
 }
 
 export async function handleClusterDetails(
-  dependencies: ConsoleDependencies,
+  deps: ConsoleDependencies,
   query: URLSearchParams,
 ): Promise<ClusterDetailsResponse> {
-  const found = await getRequestedCluster(dependencies, query);
-  const facts = await fetchRelatedResources(dependencies.connection.api, found, dependencies.nowMs());
+  const found = await getRequestedCluster(deps, query);
+  const facts = await fetchRelatedResources(deps.connection.api, found, deps.nowMs());
   return { ...facts, cluster: stripManagedFields(found) };
 }
 
 export const handleLiveMetrics = async (
-  dependencies: ConsoleDependencies,
+  deps: ConsoleDependencies,
   query: URLSearchParams,
 ): Promise<LiveClusterMetrics> =>
-  fetchLiveMetrics(
-    dependencies.connection.api,
-    await getRequestedCluster(dependencies, query),
-    dependencies.nowMs(),
-  );
+  fetchLiveMetrics(deps.connection.api, await getRequestedCluster(deps, query), deps.nowMs());
 
 export async function handleTopQueries(
-  dependencies: ConsoleDependencies,
+  deps: ConsoleDependencies,
   query: URLSearchParams,
 ): Promise<TopQueriesResponse> {
-  const statistics = await dependencies.fetchStatements(await getRequestedCluster(dependencies, query));
+  const statistics = await deps.fetchStatements(await getRequestedCluster(deps, query));
   return {
     ...statistics,
-    nowMs: dependencies.nowMs(),
+    nowMs: deps.nowMs(),
     statements: sortQueriesByCost(statistics.statements, "time").slice(0, MAX_TOP_QUERIES),
   };
 }
 
 export async function handleSessions(
-  dependencies: ConsoleDependencies,
+  deps: ConsoleDependencies,
   query: URLSearchParams,
 ): Promise<SessionsResponse> {
-  const cluster = await getRequestedCluster(dependencies, query);
-  return {
-    instance: cluster.status?.primary,
-    lines: formatSessionList(await dependencies.fetchSessions(cluster)),
-  };
+  const cluster = await getRequestedCluster(deps, query);
+  return { instance: cluster.status?.primary, lines: formatSessionList(await deps.fetchSessions(cluster)) };
 }
 
 export async function getRequestedCluster(

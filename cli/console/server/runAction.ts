@@ -24,13 +24,10 @@ const isRejection = (error: unknown): error is KubeError =>
 const formatRejection = ({ reason }: KubeError): string =>
   appendPermissionHint(simplifyValidationError(reason));
 
-export async function handleActionDryRun(
-  dependencies: ConsoleDependencies,
-  body: unknown,
-): Promise<DryRunResponse> {
+export async function handleActionDryRun(deps: ConsoleDependencies, body: unknown): Promise<DryRunResponse> {
   const request = parseActionRequest(body);
   try {
-    return await dryRunChange(dependencies, await buildResourceChange(dependencies, request));
+    return await dryRunChange(deps, await buildResourceChange(deps, request));
   } catch (error) {
     // An incomplete form is not an error.
     if (error instanceof CliError && INCOMPLETE_INPUT_CODES.includes(error.exitCode))
@@ -42,13 +39,13 @@ export async function handleActionDryRun(
 const INCOMPLETE_INPUT_CODES: readonly number[] = [CLI_EXIT_CODES.usage, CLI_EXIT_CODES.absent];
 
 async function dryRunChange(
-  dependencies: ConsoleDependencies,
+  deps: ConsoleDependencies,
   write: ResourceCreateOrPatch,
 ): Promise<DryRunResponse> {
-  const { api } = dependencies.connection;
+  const { api } = deps.connection;
   const yaml = formatYamlDocuments(buildManifest(write));
   try {
-    const warnings = await dependencies.warnings.collectDuring(() =>
+    const warnings = await deps.warnings.collectDuring(() =>
       "object" in write ? api.dryRunCreate(write.object) : api.dryRunPatch(write.ref, write.patch),
     );
     return { yaml, warnings };
@@ -59,11 +56,11 @@ async function dryRunChange(
 }
 
 export async function handleActionSubmit(
-  dependencies: ConsoleDependencies,
+  deps: ConsoleDependencies,
   body: unknown,
 ): Promise<AppliedResourceRef> {
-  const write = await buildResourceChange(dependencies, parseActionRequest(body));
-  const { api } = dependencies.connection;
+  const write = await buildResourceChange(deps, parseActionRequest(body));
+  const { api } = deps.connection;
   const ref = "object" in write ? toObjectRef(write.object) : write.ref;
   try {
     const written =

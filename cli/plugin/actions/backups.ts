@@ -1,4 +1,3 @@
-/** Builds MySQLBackup resources and reports their progress. */
 import {
   describeBackupSize,
   MYSQLBACKUP_KIND,

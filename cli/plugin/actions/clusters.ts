@@ -1,4 +1,3 @@
-/** Reports the progress of a new cluster. */
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import {
   buildFailedProgress,

@@ -1,4 +1,3 @@
-/** Confirmation prompts for destructive commands. */
 import { CliError, createUsageError } from "../framework/errors";
 import type { FlagDefinitions } from "../framework/flags";
 import type { CommandInvocation, CliHost } from "../framework/command";

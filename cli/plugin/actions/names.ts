@@ -1,5 +1,3 @@
-/** Helpers for naming the resources that commands create. */
-
 /** Returns a UTC timestamp such as "20261121120000", so that names sort chronologically. */
 export const formatNameTimestamp = (nowMs: number): string =>
   new Date(nowMs).toISOString().replace(/\D/g, "").slice(0, 14);

@@ -1,4 +1,3 @@
-/** Builds and runs MySQLOperation resources, and reports their progress. */
 import { describeOperationStep } from "../../../api/kinds/operationSteps";
 import {
   getOperationTimeout,

@@ -1,5 +1,3 @@
-/** A common representation of progress for all resource kinds. */
-
 export interface ActionProgress {
   /** The current step. Without a terminal, one line is printed per step. */
   readonly step: string;

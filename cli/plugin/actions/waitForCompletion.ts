@@ -1,4 +1,3 @@
-/** Polls a resource until its action has finished. */
 import { isApiServerUnavailable } from "../../../lib/kube/errors";
 import { describeObjectRef, toObjectRef, type KubeObject } from "../../../lib/kube/objects";
 import { CLI_EXIT_CODES, CliError } from "../framework/errors";

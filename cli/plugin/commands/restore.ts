@@ -129,11 +129,8 @@ async function resolveBaseBackup(
     const newest = selectBaseBackup(to, cluster, backups);
     if (skipGtids === undefined || precedesSkippedGtids(newest, skipGtids)) return newest;
     try {
-      return selectBaseBackup(
-        to,
-        cluster,
-        backups.filter((one) => precedesSkippedGtids(one, skipGtids)),
-      );
+      const earlier = backups.filter((one) => precedesSkippedGtids(one, skipGtids));
+      return selectBaseBackup(to, cluster, earlier);
     } catch (error) {
       if (!(error instanceof CliError)) throw error;
       throw new CliError(
@@ -148,16 +145,12 @@ async function resolveBaseBackup(
 }
 
 async function restoreIntoNewCluster(call: RestoreCall, object: MySQLCluster): Promise<number> {
-  const { name } = object.metadata;
-  const cancelCommand = formatKubectlDelete(object.kind, object.metadata);
-  const listNextSteps = (): string[] => [
-    `To check the data, run: kubectl porpoise sql ${name} -n ${object.metadata.namespace}`,
-  ];
+  const { name, namespace } = object.metadata;
   return createResourceAndWait(call, {
     object,
     getProgress: getClusterCreationProgress,
-    cancelCommand,
-    listNextSteps,
+    cancelCommand: formatKubectlDelete(object.kind, object.metadata),
+    listNextSteps: () => [`To check the data, run: kubectl porpoise sql ${name} -n ${namespace}`],
   });
 }
 

@@ -48,18 +48,15 @@ interface ServerVersions {
 
 /** A connection error is part of the result, so that the plugin's own version is always printed. */
 async function fetchServerVersions(call: CommandInvocation<typeof FLAGS>): Promise<ServerVersions> {
-  const { args } = call;
   let connection: KubeconfigConnection;
   try {
     connection = await call.connect();
   } catch (error) {
-    return {
-      components: [{ component: "Kubernetes", unknownReason: toCliError(error).message }],
-      clusters: [],
-    };
+    const unknownReason = toCliError(error).message;
+    return { components: [{ component: "Kubernetes", unknownReason }], clusters: [] };
   }
   const { api } = connection;
-  const [name] = args;
+  const [name] = call.args;
   const clusters =
     name === undefined
       ? listClustersInScope(call).catch(() => [])

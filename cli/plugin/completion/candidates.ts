@@ -1,4 +1,3 @@
-/** Computes the completion candidates at the cursor. */
 import { MYSQL_OPTION_NAMES } from "../../../api/mysql/options";
 import { findFlag, GLOBAL_FLAGS, type FlagDefinition, type FlagDefinitions } from "../framework/flags";
 import type { CliCommand, PositionalArgument } from "../framework/command";

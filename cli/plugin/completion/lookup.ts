@@ -1,4 +1,3 @@
-/** Looks up completion candidates in the API server or the kubeconfig. */
 import { parseArgs } from "node:util";
 import { listInstanceNames, MYSQLCLUSTER_KIND } from "../../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";

@@ -1,4 +1,3 @@
-/** Builds a MySQLCluster from the answers to the `create` prompts. */
 import { MYSQLCLUSTER_KIND, type MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { MySQLClusterDefaults } from "../../../api/generated/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";
@@ -50,12 +49,8 @@ export function buildClusterFromAnswers(
     }),
     bootstrap: getNonDefault("database") && { init: { database } },
   });
-  return {
-    apiVersion: API_VERSION,
-    kind: MYSQLCLUSTER_KIND,
-    metadata: { name, namespace },
-    spec: spec ?? {},
-  };
+  const metadata = { name, namespace };
+  return { apiVersion: API_VERSION, kind: MYSQLCLUSTER_KIND, metadata, spec: spec ?? {} };
 }
 
 /** Returns the fields that have a value, or undefined if there are none. */

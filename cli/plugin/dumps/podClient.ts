@@ -23,7 +23,6 @@ export type PodClientStarter = (
   args: readonly string[],
 ) => Promise<PodClient>;
 
-/** The input of an import or export. */
 export interface TransferRequest {
   readonly file: string;
   /** The value of --database. */

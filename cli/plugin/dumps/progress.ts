@@ -1,4 +1,3 @@
-/** Shows the progress of an import or export on standard error. */
 import { ProgressLine } from "../actions/progressLine";
 import type { CliHost } from "../framework/command";
 

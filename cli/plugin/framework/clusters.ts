@@ -1,4 +1,3 @@
-/** Resolves the cluster that a command applies to. */
 import { API_VERSION } from "../../../api/kinds/names";
 import { MYSQLCLUSTER_KIND, type MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { CLI_EXIT_CODES, CliError, createUsageError } from "./errors";

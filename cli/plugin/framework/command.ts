@@ -1,4 +1,3 @@
-/** Types for defining and invoking commands. */
 import type { KubeClient, KubeWatchSource } from "../../../lib/kube/port";
 import type { KubeObject, KubeObjectRef } from "../../../lib/kube/objects";
 import type { TextLineListener } from "../../../lib/kube/stream";

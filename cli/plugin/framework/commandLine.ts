@@ -1,4 +1,3 @@
-/** Parses a command's arguments and flags. */
 import { parseArgs, type ParseArgsConfig } from "node:util";
 import { parseDurationMs } from "../../../api/kinds/duration";
 import { getErrorMessage } from "../../../utils/errorMessage";

@@ -28,12 +28,9 @@ type FlagValue<S extends FlagDefinition> = S["type"] extends "boolean"
 export type FlagValues<S extends FlagDefinitions> = { readonly [name in keyof S]: FlagValue<S[name]> };
 
 /** Finds the definition of `--name` or of its short form. */
-export function findFlag(
-  word: string,
-  flags: FlagDefinitions,
-): readonly [string, FlagDefinition] | undefined {
+export function findFlag(arg: string, flags: FlagDefinitions): readonly [string, FlagDefinition] | undefined {
   return Object.entries(flags).find(
-    ([name, { short }]) => word === `--${name}` || (short !== undefined && word === `-${short}`),
+    ([name, { short }]) => arg === `--${name}` || (short !== undefined && arg === `-${short}`),
   );
 }
 

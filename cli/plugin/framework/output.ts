@@ -1,4 +1,3 @@
-/** Prints command output as text, tables, YAML or JSON. */
 import { dump } from "js-yaml";
 import type { KubeObject } from "../../../lib/kube/objects";
 import type { OutputFormat } from "./flags";

@@ -1,5 +1,3 @@
-/** Formats timestamps and durations for display. */
-
 const [SECOND, MINUTE, HOUR, DAY] = [1_000, 60_000, 3_600_000, 86_400_000] as const;
 
 /** Uses a second unit where one would be too imprecise: "9s", "3m20s", "5h", "2d4h", "80d". */

@@ -1,4 +1,3 @@
-/** Parses one kubeconfig file. */
 import { dirname, resolve, sep } from "node:path";
 import { FAILSAFE_SCHEMA, loadAll, Type, YAMLException } from "js-yaml";
 import { isJsonObject } from "../../../utils/isJsonObject";

@@ -48,15 +48,8 @@ export function resolveKubeconfig(
   const clusterName = selected.cluster;
   if (clusterName !== undefined) {
     const user = impersonate(config.users.get(selected.user ?? "") ?? {}, flags);
-    return {
-      context,
-      contexts,
-      files,
-      namespace,
-      clusterName,
-      cluster: findCluster(config, clusterName),
-      user,
-    };
+    const cluster = findCluster(config, clusterName);
+    return { context, contexts, files, namespace, clusterName, cluster, user };
   }
   if (context !== "")
     throw new CliError(`context ${context} does not specify a cluster: choose one with --cluster`);

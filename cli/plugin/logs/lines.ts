@@ -1,5 +1,3 @@
-/** Parses, filters and merges the members' log lines. */
-
 export const LOG_COMPONENTS = ["agent", "mysql", "slow", "general", "audit", "all"] as const;
 export type LogComponent = (typeof LOG_COMPONENTS)[number];
 

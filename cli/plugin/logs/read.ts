@@ -1,4 +1,3 @@
-/** Reads or follows the logs of all members. */
 import { listDeclaredMembers } from "../../../api/kinds/members";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { resourceNames } from "../../../api/kinds/names";

@@ -1,4 +1,3 @@
-/** Calls the agents' quorum recovery endpoint. */
 import type {
   QuorumRecoveryResult,
   QuorumRecoveryPlan,

@@ -92,10 +92,7 @@ export async function collectDiagnostics(request: DiagnosticReportRequest): Prom
     collectControllerLogs(request, attempt),
   ]);
   const own = { name: "objects/MySQLCluster.yaml", text: formatYamlDocuments(redactKubeObject(cluster)) };
-  const files = [own, ...each.flat()].map(({ name: file, text }) => ({
-    name: file,
-    text: redactor.redact(text),
-  }));
+  const files = [own, ...each.flat()].map((file) => ({ ...file, text: redactor.redact(file.text) }));
   return { files, missing: missing.sort().map((line) => redactor.redact(redactSensitiveText(line))) };
 }
 
@@ -152,19 +149,12 @@ async function collectMemberLogs(
   instance: string,
   attempt: Attempt,
 ): Promise<DiagnosticFile[]> {
-  const pod = {
-    apiVersion: "v1",
-    kind: "Pod",
-    namespace: cluster.metadata.namespace,
-    name: resourceNames.pod(instance),
-  };
+  const { namespace } = cluster.metadata;
+  const pod = { apiVersion: "v1", kind: "Pod", namespace, name: resourceNames.pod(instance) };
   const read = async (query: Readonly<Record<string, string>>): Promise<string> => {
     const lines: string[] = [];
-    await api.streamPodLog(
-      pod,
-      { container: "mysql", ...logs, ...query },
-      { onLine: (line) => void lines.push(line) },
-    );
+    const onLine = (line: string): void => void lines.push(line);
+    await api.streamPodLog(pod, { container: "mysql", ...logs, ...query }, { onLine });
     return `${lines.map(redactPodLogLine).join("\n")}\n`;
   };
   const now = await attempt(`logs of ${instance}`, () => read({}));

@@ -1,4 +1,3 @@
-/** Redacts sensitive values from Kubernetes objects. */
 import { toBareOptionName, findMysqlOptionInfo } from "../../../api/mysql/options";
 import { redactSensitiveText, redactPodLogLine } from "./redactText";
 

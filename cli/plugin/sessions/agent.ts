@@ -1,4 +1,3 @@
-/** Lists and kills sessions through a member's agent. */
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { parseWireMessage, type GenericSchema, type InferMessage } from "../../../api/wire/schema";
 import {

@@ -1,4 +1,3 @@
-/** Formats a cluster's running actions and recent events. */
 import type { PorpoiseResource } from "../../../api/kinds/object";
 import { formatTextTable } from "../framework/output";
 import { formatAge } from "../framework/times";

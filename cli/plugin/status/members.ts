@@ -1,4 +1,3 @@
-/** Formats the table of a cluster's members. */
 import type { MySQLCluster, MySQLClusterStatusMembersItem } from "../../../api/kinds/mysqlcluster";
 import { parseQuantity } from "../../../api/kinds/quantity";
 import { formatTextTable, UNKNOWN_PLACEHOLDER, type TextColouriser } from "../framework/output";

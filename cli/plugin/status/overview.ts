@@ -1,4 +1,3 @@
-/** Formats the table of clusters. */
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { formatTextTable, UNKNOWN_PLACEHOLDER, type TextColouriser } from "../framework/output";
 import { formatAge } from "../framework/times";

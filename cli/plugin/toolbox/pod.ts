@@ -1,4 +1,3 @@
-/** Builds the pod for the `toolbox` command. */
 import type { V1Container } from "@kubernetes/client-node";
 import { LINUX_NODE_SELECTOR } from "../../../api/kinds/labels";
 import { resourceNames } from "../../../api/kinds/names";

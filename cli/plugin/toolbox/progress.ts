@@ -1,4 +1,3 @@
-/** Reports the startup progress of a toolbox pod. */
 import type { Pod } from "../../../lib/kube/objects";
 import {
   buildFailedProgress,

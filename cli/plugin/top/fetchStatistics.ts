@@ -1,4 +1,3 @@
-/** Fetches query statistics from a member's agent. */
 import { parseWireMessage } from "../../../api/wire/schema";
 import { TOP_STATEMENTS_SCHEMA, type TopStatementsReport } from "../../../api/wire/statements";
 import { callAgentViaExec, type ClusterMemberRef } from "../framework/agent";

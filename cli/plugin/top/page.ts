@@ -1,4 +1,3 @@
-/** Formats the output of `top`. */
 import type { StatementCost, StatementExample } from "../../../api/wire/statements";
 import { sanitiseForTerminal, formatTextTable, truncateLine, type TextColouriser } from "../framework/output";
 import { formatQueryTime, formatInteger } from "./statistics";

@@ -1,4 +1,3 @@
-/** Sorts and formats query statistics. */
 import type { StatementCost } from "../../../api/wire/statements";
 
 export const QUERY_SORT_KEYS = ["time", "rows", "errors", "calls"] as const;
@@ -12,13 +11,10 @@ const VALUE_BY_SORT_KEY: Readonly<Record<QuerySortKey, (cost: StatementCost) => 
 };
 
 /** Sorts in descending order, and omits queries whose value for the sort key is zero. */
-export const sortQueriesByCost = (
-  statements: readonly StatementCost[],
-  sortKey: QuerySortKey,
-): StatementCost[] =>
+export const sortQueriesByCost = (statements: readonly StatementCost[], key: QuerySortKey): StatementCost[] =>
   statements
-    .filter((one) => VALUE_BY_SORT_KEY[sortKey](one) > 0)
-    .sort((a, b) => VALUE_BY_SORT_KEY[sortKey](b) - VALUE_BY_SORT_KEY[sortKey](a));
+    .filter((one) => VALUE_BY_SORT_KEY[key](one) > 0)
+    .sort((a, b) => VALUE_BY_SORT_KEY[key](b) - VALUE_BY_SORT_KEY[key](a));
 
 export const formatInteger = (value: number): string => Math.round(value).toLocaleString("en");
 

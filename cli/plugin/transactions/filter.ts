@@ -29,13 +29,8 @@ export function parseTransactionFilter(flags: FilterFlags, context: TimeParsingC
     throw createUsageError(`--min-rows must be a whole number; got ${JSON.stringify(minRows)}`);
   if (Number(minRows) > 0 && kinds.includes("ddl"))
     throw createUsageError("--min-rows never matches --kind=ddl, which has no rows; omit one of them");
-  return {
-    sinceMicros,
-    untilMicros,
-    tables: flags.table.map(parseTableFlag),
-    kinds,
-    minRows: Number(minRows),
-  };
+  const tables = flags.table.map(parseTableFlag);
+  return { sinceMicros, untilMicros, tables, kinds, minRows: Number(minRows) };
 }
 
 function parseKind(text: string): ChangeKind {

@@ -1,4 +1,3 @@
-/** Builds and lists MySQLUser resources, and reports their progress. */
 import {
   getAccountName,
   MYSQLUSER_KIND,

@@ -1,4 +1,3 @@
-/** Lists the checks of the acceptance test, and runs them in order. */
 import { toCliError } from "../../plugin/framework/errors";
 import { checkBackup, checkRestore } from "./backup";
 import { cleanUp, ignoreInterrupt } from "./cleanup";

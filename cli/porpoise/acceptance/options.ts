@@ -1,4 +1,3 @@
-/** The flags of the acceptance test. */
 import { parseQuantityNanos } from "../../../api/kinds/quantity";
 import { createUsageError } from "../../plugin/framework/errors";
 import type { FlagDefinitions, FlagValues } from "../../plugin/framework/flags";

@@ -8,7 +8,7 @@ import {
 } from "../../../api/kinds/mysqlbackupstore";
 import { API_VERSION } from "../../../api/kinds/names";
 import { formatStoreUrl, joinStorePath } from "../../../api/kinds/storeLocation";
-import { toObjectRef, type KubeObject, type Pod, type TypedKubeObject } from "../../../lib/kube/objects";
+import { toObjectRef, type Pod, type TypedKubeObject } from "../../../lib/kube/objects";
 import {
   buildFailedProgress,
   buildRunningProgress,
@@ -87,15 +87,10 @@ async function copyDependencies(
     if (name !== undefined) await copySecret(run, { namespace: storeNamespace, name });
   if (serviceAccountName !== undefined) {
     const type = { apiVersion: "v1", kind: "ServiceAccount" };
-    const { metadata } = await readRequiredObject(run, type, {
-      namespace: storeNamespace,
-      name: serviceAccountName,
-    });
+    const source = { namespace: storeNamespace, name: serviceAccountName };
+    const { name, annotations } = (await readRequiredObject(run, type, source)).metadata;
     // The annotations name the cloud identity.
-    await api.apply({
-      ...type,
-      metadata: { name: metadata.name, namespace, annotations: metadata.annotations },
-    });
+    await api.apply({ ...type, metadata: { name, namespace, annotations } });
   }
   if (pvc) await createClaimLike(run, { namespace: storeNamespace, name: pvc.claimName });
   // The restricted level forbids NFS volumes.
@@ -130,12 +125,7 @@ async function readProbePod({ api, namespace }: AcceptanceRun): Promise<Pod | un
   if (!job?.spec) return undefined;
   const { metadata: { labels = {}, annotations } = {}, spec } = job.spec.template;
   const own = Object.entries(labels).filter(([key]) => !/(^|\/)(controller-uid|job-name)$/.test(key));
-  const metadata: KubeObject["metadata"] = {
-    name: "store-cleanup",
-    namespace,
-    labels: Object.fromEntries(own),
-    annotations,
-  };
+  const metadata = { name: "store-cleanup", namespace, labels: Object.fromEntries(own), annotations };
   return { apiVersion: "v1", kind: "Pod", metadata, spec };
 }
 

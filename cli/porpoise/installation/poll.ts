@@ -1,4 +1,3 @@
-/** Polling with a timeout, for the installer. */
 import { setTimeout as sleep } from "node:timers/promises";
 
 export const INSTALL_POLL_INTERVAL_MS = 500;

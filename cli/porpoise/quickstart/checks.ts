@@ -1,4 +1,3 @@
-/** Preflight checks for the quickstart. */
 import type { CpuAndMemory } from "./capacity";
 
 /** The state of the Kubernetes cluster before the quickstart changes anything. */
