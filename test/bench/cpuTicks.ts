@@ -1,4 +1,3 @@
-/** Reads the machine's CPU utilisation. */
 import { readFileSync } from "node:fs";
 
 /** Total CPU time of all cores, in kernel ticks. */

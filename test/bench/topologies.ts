@@ -50,11 +50,9 @@ interface FailoverResults {
 async function main(): Promise<void> {
   const [, , benchmark] = process.argv;
   const rows = parseScenarioSelection(process.env["FORM_ROWS"] ?? DEFAULT_SCENARIOS);
-  const [n, rounds, durationMs] = [
-    readPositiveNumberFromEnv("FORM_N", 5),
-    readPositiveNumberFromEnv("ROUNDS", 5),
-    readPositiveNumberFromEnv("MS", 4_000),
-  ];
+  const n = readPositiveNumberFromEnv("FORM_N", 5);
+  const rounds = readPositiveNumberFromEnv("ROUNDS", 5);
+  const durationMs = readPositiveNumberFromEnv("MS", 4_000);
   const incidents = Array.from({ length: readPositiveNumberFromEnv("FORM_REPEAT", 1) }, () => rows).flat();
   const random = createSeededRandom(readPositiveNumberFromEnv("SEED", Date.now() % 100_000));
   await ensureInstalledInSandbox(runTimedStep);
@@ -69,7 +67,7 @@ async function main(): Promise<void> {
     for (const [at, [round, variant]] of scheduleRounds(benchmark === "cost" ? 0 : n).entries()) {
       printProgressLine(`round ${round + 1}: ${variant}`);
       const target = await clusters.applyVariant(variant);
-      for (const name of incidents) await runAndRecordTrial(variant, name, { target, random, results });
+      for (const name of incidents) await runAndRecordTrial(variant, name, results, { target, random });
       // Publishes after each complete round, so that an interrupted run keeps its results.
       if ((at + 1) % TOPOLOGY_VARIANTS.length === 0) publishDowntime(results, rows);
     }
@@ -118,21 +116,14 @@ function appendValue<K>(to: Map<K, number[]>, key: K, value: number): void {
 
 async function runAndRecordTrial(
   variant: TopologyVariant,
-  name: FailoverScenarioName,
-  {
-    target,
-    random,
-    results,
-  }: {
-    readonly target: ClusterWithClients;
-    readonly random: () => number;
-    readonly results: FailoverResults;
-  },
+  scenario: FailoverScenarioName,
+  results: FailoverResults,
+  { target, random }: { readonly target: ClusterWithClients; readonly random: () => number },
 ): Promise<void> {
-  const key = `${variant}, ${name}`;
+  const key = `${variant}, ${scenario}`;
   try {
     const { record } = await runFailoverTrial({
-      scenario: name,
+      scenario,
       ...target,
       random,
       commit: describeCurrentCommit(),
@@ -174,13 +165,8 @@ function publishDowntime(
   ]);
   const losslessKeys = TOPOLOGY_VARIANTS.filter((variant) => variant !== "async").flatMap(listKeys);
   const unexpectedlyLost = losslessKeys.flatMap((key) => lostRows.get(key) ?? []).reduce((a, b) => a + b, 0);
-  publish({
-    name: "topologies-failover",
-    rows,
-    faults: [...lostRows.values()].flat().length,
-    lost: unexpectedlyLost,
-    ...anomalies,
-  });
+  const faults = [...lostRows.values()].flat().length;
+  publish({ name: "topologies-failover", rows, faults, lost: unexpectedlyLost, ...anomalies });
   if (unexpectedlyLost > 0)
     throw new Error("acknowledged rows were lost in a topology whose commits wait for other members");
 }

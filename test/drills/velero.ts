@@ -28,11 +28,7 @@ export async function copyObjects(source: string) {
     const items = (copies.get(step) ?? []).map((object) => {
       const { name, annotations, finalizers } = object.metadata;
       const labels = { ...object.metadata.labels, "velero.io/restore-name": "drill" };
-      return {
-        ...object,
-        metadata: { name, namespace, labels, annotations, finalizers },
-        status: undefined,
-      };
+      return { ...object, metadata: { name, namespace, labels, annotations, finalizers }, status: undefined };
     });
     const input = JSON.stringify({ apiVersion: "v1", kind: "List", items });
     // Velero skips objects that exist, and kubectl continues after them. The second command fails if one is missing.

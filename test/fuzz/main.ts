@@ -79,10 +79,8 @@ function report({ target: name, inputCount, failure }: FuzzTargetResult): void {
   const { seed, error } = failure;
   mkdirSync(OUT, { recursive: true });
   const path = join(OUT, `${name}-${seed}`);
-  writeFileSync(
-    path,
-    FUZZ_TARGETS.find((target) => target.name === name)?.generateInput(createSeededRandom(seed)) ?? "",
-  );
+  const target = FUZZ_TARGETS.find((one) => one.name === name);
+  writeFileSync(path, target?.generateInput(createSeededRandom(seed)) ?? "");
   console.log(
     `${name}: failed on input ${path}\n${error}\nto reproduce: make test-fuzz TARGET=${name} SEED=${seed} COUNT=1`,
   );
@@ -95,18 +93,12 @@ async function main(): Promise<void> {
   if (chosen.length === 0) throw new Error(`TARGET must be one of ${names.join(", ")}; got ${only}`);
   const timeLimitMs = (readPositiveNumber("MINUTES", 1) * 60_000) / chosen.length;
   const all: FuzzTargetResult[] = [];
-  await runTargets(
-    chosen,
-    {
-      firstSeed: readPositiveNumber("SEED", 1),
-      maxInputs: readPositiveNumber("COUNT", Infinity),
-      timeLimitMs,
-    },
-    (tried) => {
-      report(tried);
-      all.push(tried);
-    },
-  );
+  const firstSeed = readPositiveNumber("SEED", 1);
+  const maxInputs = readPositiveNumber("COUNT", Infinity);
+  await runTargets(chosen, { firstSeed, maxInputs, timeLimitMs }, (tried) => {
+    report(tried);
+    all.push(tried);
+  });
   const failed = all.filter(({ failure }) => failure !== undefined).length;
   console.log(`${all.length - failed} passed, ${failed} failed`);
   process.exitCode = failed > 0 ? 1 : 0;

@@ -77,22 +77,24 @@ export interface FuzzTarget {
   readonly parse: (input: Buffer) => unknown;
 }
 
-const createByteMutator = (from: readonly Buffer[]) => (random: RandomNumberSource) =>
-  mutateSampleBytes(from, random);
+function byteTarget(name: string, corpus: readonly Buffer[], parse: FuzzTarget["parse"]): FuzzTarget {
+  return { name, generateInput: (random) => mutateSampleBytes(corpus, random), parse };
+}
+
 /** Half of the generated inputs are still valid JSON. */
-const createJsonMutator = (from: readonly Buffer[]) => (random: RandomNumberSource) =>
-  random() < 0.5 ? mutateSampleJson(from, random) : mutateSampleBytes(from, random);
+function jsonTarget(name: string, corpus: readonly Buffer[], parse: FuzzTarget["parse"]): FuzzTarget {
+  const generateInput = (random: RandomNumberSource) =>
+    random() < 0.5 ? mutateSampleJson(corpus, random) : mutateSampleBytes(corpus, random);
+  return { name, generateInput, parse };
+}
 
 function checkGtidSet(text: string): void {
   const set = parseGtidSet(text);
   const again = parseGtidSet(formatGtidSet(set));
   assert.deepEqual([...again], [...set], "the GTID set changed in a round trip");
   const half = new Map([...set].slice(1));
-  assert.deepEqual(
-    [...unionGtidSets(subtractGtidSet(set, half), half)],
-    [...set],
-    "the GTID set differs from the union of its parts",
-  );
+  const union = unionGtidSets(subtractGtidSet(set, half), half);
+  assert.deepEqual([...union], [...set], "the GTID set differs from the union of its parts");
   assert(containsGtidSet(set, half), "the GTID set does not contain its own subset");
 }
 
@@ -106,11 +108,8 @@ function parseQuantityNaively(text: string): bigint | undefined {
 
 function checkQuantity(text: string): void {
   const exact = parseQuantityNanos(text);
-  assert.deepEqual(
-    parseQuantityNanos(canonicaliseQuantity(text)),
-    exact,
-    "the quantity differs from its canonical form",
-  );
+  const canonical = parseQuantityNanos(canonicaliseQuantity(text));
+  assert.deepEqual(canonical, exact, "the quantity differs from its canonical form");
   const expected = parseQuantityNaively(text);
   if (expected !== undefined)
     assert.deepEqual(exact, expected, "the quantity differs from the reference parser's result");
@@ -184,10 +183,8 @@ async function checkPackets(sent: Buffer): Promise<void> {
     for (let offset = 0; offset < sent.length;) {
       const payload = await connection.read();
       const packet = framePackets(connection.sequenceId - 1, [payload]);
-      assert(
-        packet.equals(sent.subarray(offset, offset + packet.length)),
-        "a packet changed in a round trip",
-      );
+      const original = sent.subarray(offset, offset + packet.length);
+      assert(packet.equals(original), "a packet changed in a round trip");
       offset += packet.length;
     }
   });
@@ -242,11 +239,8 @@ function checkRaftMessage(body: Buffer): void {
 
 function checkAgentState(text: string): void {
   const read = parseAgentStateRecord(text);
-  assert.deepEqual(
-    parseAgentStateRecord(formatAgentStateRecord(read)),
-    read,
-    "the agent state changed in a round trip",
-  );
+  const again = parseAgentStateRecord(formatAgentStateRecord(read));
+  assert.deepEqual(again, read, "the agent state changed in a round trip");
 }
 
 const UUID = "3e11fa47-71ca-11e1-9e33-c80aa9429562";
@@ -272,99 +266,54 @@ function checkOptionFile(input: Buffer): void {
 }
 
 export const FUZZ_TARGETS: readonly FuzzTarget[] = [
-  {
-    name: "option-files",
-    generateInput: createByteMutator(samples.OPTION_FILE_CORPUS),
-    parse: checkOptionFile,
-  },
-  {
-    name: "frames",
-    generateInput: createJsonMutator(samples.PEER_FRAME_CORPUS),
-    parse: asText(parsePeerFrame),
-  },
-  {
-    name: "diskstats",
-    generateInput: createByteMutator([Buffer.from("   7       1 loop1 52 0 2136 9 310 4 9120 77 0 60 86\n")]),
-    parse: asText((text) =>
+  byteTarget("option-files", samples.OPTION_FILE_CORPUS, checkOptionFile),
+  jsonTarget("frames", samples.PEER_FRAME_CORPUS, asText(parsePeerFrame)),
+  byteTarget(
+    "diskstats",
+    [Buffer.from("   7       1 loop1 52 0 2136 9 310 4 9120 77 0 60 86\n")],
+    asText((text) =>
       assert(Object.values(parseDiskCounters(text, "7:1") ?? {}).every((n) => Number.isFinite(n) && n >= 0)),
     ),
-  },
-  {
-    name: "corruption messages",
-    generateInput: createByteMutator(CORRUPTION_LINE_CORPUS),
-    parse: asText(checkCorruptionLine),
-  },
-  { name: "gtids", generateInput: createByteMutator(samples.GTID_SET_CORPUS), parse: asText(checkGtidSet) },
-  {
-    name: "quantities",
-    generateInput: createByteMutator(samples.QUANTITY_CORPUS),
-    parse: asText(checkQuantity),
-  },
-  {
-    name: "durations",
-    generateInput: createByteMutator(samples.DURATION_CORPUS),
-    parse: asText(checkDuration),
-  },
-  {
-    name: "moments",
-    generateInput: createByteMutator(samples.TIMESTAMP_CORPUS),
-    parse: asText(checkTimestamp),
-  },
-  {
-    name: "policy-exemptions",
-    generateInput: createByteMutator(POLICY_EXEMPTION_CORPUS),
-    parse: asText(checkNamespacePolicy),
-  },
-  { name: "table-names", generateInput: createByteMutator(TABLE_NAME_CORPUS), parse: asText(checkTableName) },
-  { name: "binary-logs", generateInput: createByteMutator(samples.BINLOG_CORPUS), parse: checkBinlogFile },
-  {
-    name: "archived-logs",
-    generateInput: createByteMutator(samples.BINLOG_CORPUS),
-    parse: (log) =>
-      assertChunkSizeIndependent((size) => collectItems(readBinlogTransactions(splitIntoChunks(log, size)))),
-  },
-  {
-    name: "sent-logs",
-    generateInput: createByteMutator(samples.BINLOG_STREAM_CORPUS),
-    parse: checkBinlogStream,
-  },
-  {
-    name: "forwarded-logs",
-    generateInput: createByteMutator(samples.BINLOG_STREAM_CORPUS),
-    parse: checkForwardedDump,
-  },
-  { name: "packets", generateInput: createByteMutator(samples.BINLOG_STREAM_CORPUS), parse: checkPackets },
-  {
-    name: "encrypted-logs",
-    generateInput: createByteMutator(samples.ENCRYPTED_BINLOG_CORPUS),
-    parse: (log) => parseEncryptionHeader(log.subarray(0, 512)),
-  },
-  {
-    name: "manifests",
-    generateInput: createJsonMutator(samples.BACKUP_MANIFEST_CORPUS),
-    parse: asText((text) => parseBackupManifest("a/b", text)),
-  },
+  ),
+  byteTarget("corruption messages", CORRUPTION_LINE_CORPUS, asText(checkCorruptionLine)),
+  byteTarget("gtids", samples.GTID_SET_CORPUS, asText(checkGtidSet)),
+  byteTarget("quantities", samples.QUANTITY_CORPUS, asText(checkQuantity)),
+  byteTarget("durations", samples.DURATION_CORPUS, asText(checkDuration)),
+  byteTarget("moments", samples.TIMESTAMP_CORPUS, asText(checkTimestamp)),
+  byteTarget("policy-exemptions", POLICY_EXEMPTION_CORPUS, asText(checkNamespacePolicy)),
+  byteTarget("table-names", TABLE_NAME_CORPUS, asText(checkTableName)),
+  byteTarget("binary-logs", samples.BINLOG_CORPUS, checkBinlogFile),
+  byteTarget("archived-logs", samples.BINLOG_CORPUS, (log) =>
+    assertChunkSizeIndependent((size) => collectItems(readBinlogTransactions(splitIntoChunks(log, size)))),
+  ),
+  byteTarget("sent-logs", samples.BINLOG_STREAM_CORPUS, checkBinlogStream),
+  byteTarget("forwarded-logs", samples.BINLOG_STREAM_CORPUS, checkForwardedDump),
+  byteTarget("packets", samples.BINLOG_STREAM_CORPUS, checkPackets),
+  byteTarget("encrypted-logs", samples.ENCRYPTED_BINLOG_CORPUS, (log) =>
+    parseEncryptionHeader(log.subarray(0, 512)),
+  ),
+  jsonTarget(
+    "manifests",
+    samples.BACKUP_MANIFEST_CORPUS,
+    asText((text) => parseBackupManifest("a/b", text)),
+  ),
   { name: "differentials", generateInput: generateDifferentialSeed, parse: checkDifferentialStreams },
-  {
-    name: "dumps",
-    generateInput: createJsonMutator(samples.DUMP_MANIFEST_CORPUS),
-    parse: asText((text) => parseDumpManifest("a/b", text)),
-  },
-  {
-    name: "pieces",
-    generateInput: createJsonMutator(samples.SEGMENT_MANIFEST_CORPUS),
-    parse: asText((text) => parseSegmentManifest("log/0000000007.json", text)),
-  },
-  {
-    name: "reached",
-    generateInput: createJsonMutator(samples.ARCHIVE_PROGRESS_CORPUS),
-    parse: asText((text) => parseArchiveCheckpoint("log/reached.json", text)),
-  },
-  {
-    name: "states",
-    generateInput: createJsonMutator(samples.AGENT_STATE_CORPUS),
-    parse: asText(checkAgentState),
-  },
+  jsonTarget(
+    "dumps",
+    samples.DUMP_MANIFEST_CORPUS,
+    asText((text) => parseDumpManifest("a/b", text)),
+  ),
+  jsonTarget(
+    "pieces",
+    samples.SEGMENT_MANIFEST_CORPUS,
+    asText((text) => parseSegmentManifest("log/0000000007.json", text)),
+  ),
+  jsonTarget(
+    "reached",
+    samples.ARCHIVE_PROGRESS_CORPUS,
+    asText((text) => parseArchiveCheckpoint("log/reached.json", text)),
+  ),
+  jsonTarget("states", samples.AGENT_STATE_CORPUS, asText(checkAgentState)),
   {
     name: "intents",
     generateInput: (random) => mutateSampleJson(samples.INTENT_CORPUS, random),
@@ -375,64 +324,39 @@ export const FUZZ_TARGETS: readonly FuzzTarget[] = [
     generateInput: (random) => mutateSampleJson(samples.DESIRED_ACCOUNTS_CORPUS, random),
     parse: asJson((body) => parseWireMessage(DESIRED_ACCOUNTS_SCHEMA, body)),
   },
-  {
-    name: "answers",
-    generateInput: createJsonMutator(samples.MEMBER_STATUS_CORPUS),
-    parse: asText(parseMemberStatusResponse),
-  },
-  {
-    name: "accounts-reports",
-    generateInput: createJsonMutator(samples.ACCOUNTS_REPORT_CORPUS),
-    parse: asText(parseAccountsReport),
-  },
-  {
-    name: "accounts-inspections",
-    generateInput: createJsonMutator(samples.ACCOUNTS_INSPECTION_CORPUS),
-    parse: asText(parseAccountsInspection),
-  },
+  jsonTarget("answers", samples.MEMBER_STATUS_CORPUS, asText(parseMemberStatusResponse)),
+  jsonTarget("accounts-reports", samples.ACCOUNTS_REPORT_CORPUS, asText(parseAccountsReport)),
+  jsonTarget("accounts-inspections", samples.ACCOUNTS_INSPECTION_CORPUS, asText(parseAccountsInspection)),
   {
     name: "messages",
     generateInput: (random) => mutateSampleJson(samples.RAFT_MESSAGE_CORPUS, random),
     parse: checkRaftMessage,
   },
-  {
-    name: "sealed-keyrings",
-    generateInput: createJsonMutator(samples.SEALED_KEYRING_CORPUS),
-    parse: asText((text) => parseSealedKeyring(text, "x")),
-  },
-  { name: "keyrings", generateInput: createJsonMutator(samples.KEYRING_CORPUS), parse: asText(checkKeyring) },
-  {
-    name: "sql-files",
-    generateInput: createByteMutator(samples.SQL_FILE_CORPUS),
-    parse: (file) =>
-      assertChunkSizeIndependent((size) => collectText(decodeSqlFile(splitIntoChunks(file, size)))),
-  },
-  {
-    name: "import-filter",
-    generateInput: createByteMutator(IMPORT_FILTER_CORPUS),
-    parse: (file) =>
-      assertChunkSizeIndependent((size) => checkImportFilter(file, () => splitIntoChunks(file, size))),
-  },
-  {
-    name: "replicated-statements",
-    generateInput: createByteMutator(REPLICATED_STATEMENT_CORPUS),
-    parse: checkReplicatedStatement,
-  },
-  {
-    name: "dump-sections",
-    generateInput: createByteMutator(DUMP_SECTION_CORPUS),
-    parse: (file) =>
-      assertChunkSizeIndependent((size) => listDumpSections(file, splitIntoChunks(file, size))),
-  },
-  { name: "row-packets", generateInput: createByteMutator(ROW_PACKET_CORPUS), parse: checkRowPacket },
+  jsonTarget(
+    "sealed-keyrings",
+    samples.SEALED_KEYRING_CORPUS,
+    asText((text) => parseSealedKeyring(text, "x")),
+  ),
+  jsonTarget("keyrings", samples.KEYRING_CORPUS, asText(checkKeyring)),
+  byteTarget("sql-files", samples.SQL_FILE_CORPUS, (file) =>
+    assertChunkSizeIndependent((size) => collectText(decodeSqlFile(splitIntoChunks(file, size)))),
+  ),
+  byteTarget("import-filter", IMPORT_FILTER_CORPUS, (file) =>
+    assertChunkSizeIndependent((size) => checkImportFilter(file, () => splitIntoChunks(file, size))),
+  ),
+  byteTarget("replicated-statements", REPLICATED_STATEMENT_CORPUS, checkReplicatedStatement),
+  byteTarget("dump-sections", DUMP_SECTION_CORPUS, (file) =>
+    assertChunkSizeIndependent((size) => listDumpSections(file, splitIntoChunks(file, size))),
+  ),
+  byteTarget("row-packets", ROW_PACKET_CORPUS, checkRowPacket),
   {
     name: "transaction-search",
     generateInput: corruptLoggedChanges,
     parse: (log) => assertChunkSizeIndependent((size) => listAllTransactions(splitIntoChunks(log, size))),
   },
-  { name: "redaction", generateInput: createByteMutator(REPLICATED_STATEMENT_CORPUS), parse: checkRedaction },
+  byteTarget("redaction", REPLICATED_STATEMENT_CORPUS, checkRedaction),
   { name: "tablespaces", generateInput: corruptTablespace, parse: checkCorruptedTablespace },
-  { name: "mysql-logs", generateInput: createByteMutator(samples.QUERY_LOG_CORPUS), parse: checkQueryLogs },
+  byteTarget("mysql-logs", samples.QUERY_LOG_CORPUS, checkQueryLogs),
 ];
 
 /**

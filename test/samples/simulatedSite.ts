@@ -114,17 +114,9 @@ export class SimulatedSite {
 
 /** Site b replicates from site a. */
 export function simulateSites(): Readonly<Record<"a" | "b", SimulatedSite>> {
-  const [a, b] = [
-    new SimulatedSite(SITE_A_CLUSTER_ID, SITE_B_CLUSTER_ID),
-    new SimulatedSite(SITE_B_CLUSTER_ID, SITE_A_CLUSTER_ID),
-  ];
-  b.commit({
-    epoch: "0",
-    writer: SITE_A_CLUSTER_ID,
-    former: SITE_B_CLUSTER_ID,
-    how: WRITER_CHANGE.switchover,
-    gtids: "",
-  });
+  const a = new SimulatedSite(SITE_A_CLUSTER_ID, SITE_B_CLUSTER_ID);
+  const b = new SimulatedSite(SITE_B_CLUSTER_ID, SITE_A_CLUSTER_ID);
+  b.commit({ epoch: "0", writer: a.id, former: b.id, how: WRITER_CHANGE.switchover, gtids: "" });
   a.elect();
   b.elect();
   return { a, b };

@@ -29,19 +29,15 @@ export const mediawikiApplication: WebApplication = {
     const { login, listenAddress } = target;
     root.writeFile(join(CONFIG_DIR, "password"), login.password);
     await root.run([
-      ...[
-        "php",
-        `${HOME}/maintenance/install.php`,
-        "--dbtype=mysql",
-        `--dbserver=${formatHostAndPort(login)}`,
-      ],
+      "php",
+      `${HOME}/maintenance/install.php`,
+      "--dbtype=mysql",
+      `--dbserver=${formatHostAndPort(login)}`,
       ...[`--dbname=${login.database}`, `--dbuser=${login.username}`, `--dbpassfile=${CONFIG_DIR}/password`],
-      ...[
-        `--server=http://${listenAddress}:${PORT}`,
-        "--scriptpath=",
-        `--confpath=${CONFIG_DIR}`,
-        "--pass=not-a-secret-1",
-      ],
+      `--server=http://${listenAddress}:${PORT}`,
+      "--scriptpath=",
+      `--confpath=${CONFIG_DIR}`,
+      "--pass=not-a-secret-1",
       ...["Wiki", "Admin"],
     ]);
   },
@@ -49,22 +45,16 @@ export const mediawikiApplication: WebApplication = {
   async start(target, settings) {
     const root = await prepareChroot(target);
     const installedSettings = readFileSync(join(root.dir, CONFIG_DIR, "LocalSettings.php"), "utf8");
+    const file = join(CONFIG_DIR, `${slug(settings)}.php`);
     root.writeFile(
-      join(CONFIG_DIR, `${slug(settings)}.php`),
+      file,
       `${installedSettings}\n${NO_RATE_LIMITS}${renderDatabaseSettings(target, settings)}`,
     );
-    const env = { MW_CONFIG_FILE: join(CONFIG_DIR, `${slug(settings)}.php`), PHP_CLI_SERVER_WORKERS: "6" };
-    const command = [
-      "php",
-      "-d",
-      "opcache.enable_cli=1",
-      "-S",
-      `${target.listenAddress}:${PORT}`,
-      "-t",
-      HOME,
-    ];
+    const env = { MW_CONFIG_FILE: file, PHP_CLI_SERVER_WORKERS: "6" };
+    const address = `${target.listenAddress}:${PORT}`;
+    const command = ["php", "-d", "opcache.enable_cli=1", "-S", address, "-t", HOME];
     const stop = await root.startServer("mediawiki", command, { port: PORT, env });
-    return { ...createSiteClient(`http://${target.listenAddress}:${PORT}/api.php`), stop };
+    return { ...createSiteClient(`http://${address}/api.php`), stop };
   },
 };
 

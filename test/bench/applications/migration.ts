@@ -38,11 +38,9 @@ const SOURCE_SETUP_SQL = [
   "SET GLOBAL binlog_transaction_dependency_tracking=WRITESET",
   "SET GLOBAL enforce_gtid_consistency=ON",
   ...["OFF_PERMISSIVE", "ON_PERMISSIVE", "ON"].map((mode) => `SET GLOBAL gtid_mode=${mode}`),
-  ...[
-    "CREATE DATABASE wiki",
-    `CREATE USER wiki IDENTIFIED BY '${LOGIN.password}'`,
-    "GRANT ALL ON wiki.* TO wiki",
-  ],
+  "CREATE DATABASE wiki",
+  `CREATE USER wiki IDENTIFIED BY '${LOGIN.password}'`,
+  "GRANT ALL ON wiki.* TO wiki",
   "CREATE USER mover IDENTIFIED BY 'Mover-1'",
   "GRANT REPLICATION SLAVE, SELECT, LOCK TABLES, SHOW VIEW, TRIGGER, EVENT, RELOAD ON *.* TO mover",
 ];
@@ -68,11 +66,8 @@ async function main(): Promise<void> {
   cleanups.push(() => site.stop());
   const users = new SimulatedUsers(USERS, site);
   const from = Date.now();
-  await waitUntil(
-    "the first edits",
-    () => users.attempts.filter(({ error }) => !error).length > USERS,
-    120_000,
-  );
+  const hasEdits = () => users.attempts.filter(({ error }) => !error).length > USERS;
+  await waitUntil("the first edits", hasEdits, 120_000);
   const primary = await runTimedStep("copying the data and starting replication", () =>
     copyAndReplicate(old),
   );
@@ -132,12 +127,8 @@ async function copyAndReplicate(old: ExternalTestServer): Promise<LoopbackInstan
     mysqld: [writeMysqldWrapperScript(directory, prepareMysqlPackage())],
     clients: await resolveMysqlClientCommands(),
   };
-  const { result } = await startBackupJobProcess(directory, "move-in", {
-    ...source,
-    ...programs,
-    data,
-    options: {},
-  }).exit;
+  const config = { ...source, ...programs, data, options: {} };
+  const { result } = await startBackupJobProcess(directory, "move-in", config).exit;
   if ("error" in result) throw new Error(result.error);
   const site = { clusterId: EXTERNAL_SERVER_ID, host: "127.0.0.1", port: LINK_PORT, begins: true };
   const cluster = await LoopbackCluster.start({
@@ -153,11 +144,8 @@ async function copyAndReplicate(old: ExternalTestServer): Promise<LoopbackInstan
     () => link.child.kill("SIGKILL"),
   );
   const primary = await cluster.waitForPrimary({ limitMs: 120_000 });
-  await waitUntil(
-    "the cluster to catch up with the source",
-    async () => (await primary.status()).site?.isCurrent === true,
-    300_000,
-  );
+  const isCurrent = async () => (await primary.status()).site?.isCurrent === true;
+  await waitUntil("the cluster to catch up with the source", isCurrent, 300_000);
   return primary;
 }
 
@@ -171,11 +159,8 @@ async function verifyMigratedData(primary: LoopbackInstance): Promise<DataVerifi
 }
 
 async function cutOver(old: ExternalTestServer, primary: LoopbackInstance): Promise<void> {
-  const requestCutover = async () =>
-    parseSiteResponse(
-      (await primary.requestAgent("POST", "/v1/site", { do: "cutOver", forMs: 60_000 })).body,
-    );
-  await requestCutover();
+  const { body } = await primary.requestAgent("POST", "/v1/site", { do: "cutOver", forMs: 60_000 });
+  parseSiteResponse(body);
   await old.run(["SET GLOBAL super_read_only=ON"]);
   await waitUntil(
     "the cluster to accept writes",

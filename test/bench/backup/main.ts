@@ -61,10 +61,8 @@ async function measureReplay(archiveS: number): Promise<void> {
     const rounds: Pick<BackupMeasurements, "writeRates" | "replayRates">[] = [];
     while (rounds.length < readPositiveNumberFromEnv("ROUNDS", 3))
       rounds.push(await measureArchiveReplayRates(subject, archiveS));
-    const [written, applied] = [
-      rounds.flatMap((one) => one.writeRates),
-      rounds.flatMap((one) => one.replayRates),
-    ];
+    const written = rounds.flatMap((one) => one.writeRates);
+    const applied = rounds.flatMap((one) => one.replayRates);
     const ratios = applied.map((rate, round) => rate / (written[round] ?? NaN));
     writeBenchmarkResult({
       name: "backup-replay",
@@ -92,10 +90,8 @@ async function measureAllSizes(archiveS: number): Promise<void> {
     );
     try {
       const term = (await subject.primary.status()).term;
-      const copies = await measureBackupAndRestore(
-        subject,
-        readPositiveNumberFromEnv("ROUNDS", chooseDefaultRounds(dataGib)),
-      );
+      const rounds = readPositiveNumberFromEnv("ROUNDS", chooseDefaultRounds(dataGib));
+      const copies = await measureBackupAndRestore(subject, rounds);
       const isFirst = all.length === 0;
       const writes = isFirst
         ? await measureBackupWriteImpact(subject)
@@ -128,18 +124,14 @@ const chooseDefaultRounds = (gib: number): number => (gib <= 1 ? 3 : gib <= 3 ? 
 function printResults(all: readonly BackupMeasurements[]): void {
   const ratios = all.map(computeBackupRatios);
   const names = Object.keys(BACKUP_PERFORMANCE_GOALS) as BackupGoalName[];
-  const cell = (sizeRatios: (typeof ratios)[number], what: BackupGoalName): string =>
-    Number.isNaN(sizeRatios[what])
-      ? ""
-      : `${sizeRatios[what]}${meetsBackupGoal(what, sizeRatios[what]) ? "" : " (missed)"}`;
-  const rows = names.map((what) => [what, ...ratios.map((sizeRatios) => cell(sizeRatios, what))]);
+  const cell = (ratio: (typeof ratios)[number], what: BackupGoalName): string =>
+    Number.isNaN(ratio[what]) ? "" : `${ratio[what]}${meetsBackupGoal(what, ratio[what]) ? "" : " (missed)"}`;
+  const rows = names.map((what) => [what, ...ratios.map((ratio) => cell(ratio, what))]);
   formatTextTable(["", ...all.map(({ dataGib, cp }) => `${dataGib} GiB, n=${cp.length}`)], rows).forEach(
     printProgressLine,
   );
-  const measured = ratios.flatMap((sizeRatios) =>
-    names
-      .filter((what) => !Number.isNaN(sizeRatios[what]))
-      .map((what) => meetsBackupGoal(what, sizeRatios[what])),
+  const measured = ratios.flatMap((ratio) =>
+    names.filter((what) => !Number.isNaN(ratio[what])).map((what) => meetsBackupGoal(what, ratio[what])),
   );
   printCompletedStep(
     `${measured.filter(Boolean).length} of ${measured.length} goals reached; docs/figures/backup.json`,

@@ -97,14 +97,10 @@ export async function measureBackupWriteImpact(
   };
   await runTimedStep("measuring writes before the backup", measureBaseline);
   await runTimedStep("measuring writes during a backup", async () => {
-    for (let n = 1; n <= DURING_BACKUP.backups && backupCommitRates.length < DURING_BACKUP.windows; n += 1)
-      backupCommitRates.push(
-        ...(await measureWritesDuringBackup(
-          subject,
-          `2000000${n}`,
-          DURING_BACKUP.windows - backupCommitRates.length,
-        )),
-      );
+    for (let n = 1; n <= DURING_BACKUP.backups && backupCommitRates.length < DURING_BACKUP.windows; n += 1) {
+      const windows = DURING_BACKUP.windows - backupCommitRates.length;
+      backupCommitRates.push(...(await measureWritesDuringBackup(subject, `2000000${n}`, windows)));
+    }
   });
   await runTimedStep("measuring writes after the backup", measureBaseline);
   await deleteBackupData(subject);
@@ -146,15 +142,8 @@ async function measureCommitRate(
   const ca = readFileSync(subject.ca, "utf8");
   for (let tries = 1; ; tries += 1) {
     try {
-      return (
-        await runWriteLoad({
-          ...getPrimaryConnectionOptions(subject),
-          ca,
-          writers: WRITERS,
-          ...WINDOW,
-          durationMs,
-        })
-      ).commitsPerSecond;
+      const load = { ...getPrimaryConnectionOptions(subject), ca, writers: WRITERS, ...WINDOW, durationMs };
+      return (await runWriteLoad(load)).commitsPerSecond;
     } catch (error) {
       if (tries === MAX_ATTEMPTS) throw error;
       printProgressLine(`${formatThrownValue(error)}; retrying`);
@@ -220,19 +209,14 @@ export async function compareReplicaWithPrimary({
   const hasAll = async (): Promise<boolean> =>
     containsGtidSet(parseGtidSet(await queryExecutedGtidText(replica)), all);
   await waitUntil("the replica to catch up with the primary", hasAll, CATCH_UP_TIMEOUT_MS);
-  const [onPrimary, onReplica] = await Promise.all([
-    summariseLoadTable(primary),
-    summariseLoadTable(replica),
-  ]);
+  const [onPrimary, onReplica] = await Promise.all([summariseLoad(primary), summariseLoad(replica)]);
   return {
     lost: Math.max(0, onPrimary.rows - onReplica.rows),
     divergent: onPrimary.checksum === onReplica.checksum ? 0 : 1,
   };
 }
 
-async function summariseLoadTable(
-  server: LoopbackInstance,
-): Promise<{ readonly rows: number; readonly checksum: string }> {
+async function summariseLoad(server: LoopbackInstance) {
   const [count] = await server.sql("SELECT COUNT(*) n FROM app.porpoise_load");
   const sum = await server.sql("CHECKSUM TABLE app.porpoise_load");
   return { rows: Number(count?.["n"]), checksum: JSON.stringify(sum) };

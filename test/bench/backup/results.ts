@@ -15,7 +15,7 @@ export interface BackupMeasurements extends BackupTransferRates {
   /** Peak memory of the Job and its mysqld together, in bytes. */
   readonly backupPeakBytes: readonly number[];
   readonly restorePeakBytes: readonly number[];
-  /** Commits per second on the primary without a backup (`alone`) and during one (`beside`). */
+  /** Commits per second on the primary without a backup and during one. */
   readonly baselineCommitRates: readonly number[];
   readonly backupCommitRates: readonly number[];
   /** Transactions per second, as written by clients during archiving and as applied by a restore. */

@@ -97,11 +97,8 @@ async function measureMysqlbinlog(member: LoopbackInstance): Promise<number> {
 async function measure(cluster: LoopbackCluster, mib: number, rounds: number): Promise<BenchmarkResultRow[]> {
   const member = await initialiseCluster(cluster, 120_000);
   const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
-  const session = await createConnection({
-    socketPath: join(member.directory, "run/mysqld.sock"),
-    user,
-    password,
-  });
+  const socketPath = join(member.directory, "run/mysqld.sock");
+  const session = await createConnection({ socketPath, user, password });
   await createTable(session);
   const smallMib = Math.round(mib / 10);
   await runTimedStep(`writing ${smallMib} MiB`, () => writeUntil(member, session, smallMib * MIB));

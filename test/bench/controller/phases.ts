@@ -24,22 +24,21 @@ export interface ControllerBenchmarkOptions {
 
 const MIB = 1024 ** 2;
 
+const createRowBuilder = (clusterCount: number) => (name: string, unit: string, value: number) =>
+  summariseMeasurements(`${name}/${clusterCount}`, unit, [value]);
+
 function buildClusterRef(index: number) {
   const { name, namespace } = buildNumberedCluster(index).metadata;
   return { apiVersion: API_VERSION, kind: "MySQLCluster", name, namespace };
 }
 
-/** Runs `work` for every index below `count`, with at most `parallel` calls at a time. */
-async function forEachConcurrently(
-  count: number,
-  parallel: number,
-  work: (index: number) => Promise<void>,
-): Promise<void> {
+/** Runs `work` for every index below `count`, with at most eight calls at a time. */
+async function forEachConcurrently(count: number, work: (index: number) => Promise<unknown>): Promise<void> {
   let next = 0;
   const worker = async (): Promise<void> => {
     for (let index = next++; index < count; index = next++) await work(index);
   };
-  await Promise.all(Array.from({ length: parallel }, worker));
+  await Promise.all(Array.from({ length: 8 }, worker));
 }
 
 /** Creates the clusters, eight at a time, and waits until the controller is idle. */
@@ -48,11 +47,7 @@ export async function measureClusterCreation(
   { clusterCount }: ControllerBenchmarkOptions,
 ): Promise<BenchmarkResultRow[]> {
   const before = installation.sampleUsage();
-  await forEachConcurrently(
-    clusterCount,
-    8,
-    async (index) => void (await installation.kube.create(buildNumberedCluster(index))),
-  );
+  await forEachConcurrently(clusterCount, (index) => installation.kube.create(buildNumberedCluster(index)));
   await installation.waitForReadyClusters(clusterCount, 180_000 + clusterCount * 2_000);
   const after = installation.sampleUsage();
   const seconds = (after.sampledAtMs - before.sampledAtMs) / 1000;
@@ -60,15 +55,16 @@ export async function measureClusterCreation(
   await installation.waitForCompletedCreation(clusterCount, 180_000 + clusterCount * 2_000);
   const laterCalls = installation.listApiCalls(after, installation.sampleUsage(), isOperatorRequest).length;
   await waitForIdleController(installation, clusterCount);
+  const row = createRowBuilder(clusterCount);
   return [
-    ...summariseMeasurements(`until all are Ready/${clusterCount}`, "s", [seconds]),
-    ...summariseMeasurements(`API calls to make one/${clusterCount}`, "calls", [calls / clusterCount]),
-    ...summariseMeasurements(`API calls until creation has finished/${clusterCount}`, "calls", [
-      (calls + laterCalls) / clusterCount,
-    ]),
-    ...summariseMeasurements(`controller CPU to make one/${clusterCount}`, "ms", [
+    ...row("until all are Ready", "s", seconds),
+    ...row("API calls to make one", "calls", calls / clusterCount),
+    ...row("API calls until creation has finished", "calls", (calls + laterCalls) / clusterCount),
+    ...row(
+      "controller CPU to make one",
+      "ms",
       (after.controller.cpuMs - before.controller.cpuMs) / clusterCount,
-    ]),
+    ),
   ];
 }
 
@@ -79,26 +75,23 @@ const isWrite = ({ verb }: AuditEvent): boolean => !["get", "list", "watch"].inc
 
 /** Waits for a window in which nothing but status is written in the clusters' namespaces. */
 async function waitForIdleController(installation: TestInstallation, size: number): Promise<void> {
-  await waitFor(
-    "the controller to become idle",
-    { deadlineMs: 180_000 + size * 500, intervalMs: 1 },
-    async () => {
-      const before = installation.sampleUsage();
-      await sleep(IDLE_WINDOW_MS);
-      const writes = installation
-        .listApiCalls(before, installation.sampleUsage(), isOperatorRequest)
-        .filter(isWrite)
-        .filter(
-          ({ objectRef }) =>
-            objectRef?.namespace !== "pepr-system" &&
-            objectRef?.namespace !== undefined &&
-            objectRef.subresource !== "status",
-        );
-      return writes.length === 0
-        ? { value: undefined }
-        : `${writes.length} writes, such as ${writes[0]?.requestURI}`;
-    },
-  );
+  const options = { deadlineMs: 180_000 + size * 500, intervalMs: 1 };
+  await waitFor("the controller to become idle", options, async () => {
+    const before = installation.sampleUsage();
+    await sleep(IDLE_WINDOW_MS);
+    const writes = installation
+      .listApiCalls(before, installation.sampleUsage(), isOperatorRequest)
+      .filter(isWrite)
+      .filter(
+        ({ objectRef }) =>
+          objectRef?.namespace !== "pepr-system" &&
+          objectRef?.namespace !== undefined &&
+          objectRef.subresource !== "status",
+      );
+    return writes.length === 0
+      ? { value: undefined }
+      : `${writes.length} writes, such as ${writes[0]?.requestURI}`;
+  });
 }
 
 export async function measureIdleController(
@@ -114,25 +107,18 @@ export async function measureIdleController(
   const calls = installation.listApiCalls(before, after, isOperatorRequest);
   const writes = calls.filter(isWrite);
   const perSecond = (count: number): number => count / seconds;
-  const cpu = (from: number, to: number): number =>
-    ((to - from) / (after.sampledAtMs - before.sampledAtMs)) * 100;
+  const cpu = (of: "controller" | "apiserver"): number =>
+    ((after[of].cpuMs - before[of].cpuMs) / (after.sampledAtMs - before.sampledAtMs)) * 100;
   if (process.env["VERBOSE"] !== undefined) printTopApiCalls(calls);
+  const row = createRowBuilder(clusterCount);
   return [
-    ...summariseMeasurements(`API calls at rest/${clusterCount}`, "1/s", [perSecond(calls.length)]),
-    ...summariseMeasurements(`API writes at rest/${clusterCount}`, "1/s", [perSecond(writes.length)]),
-    ...summariseMeasurements(`requests to agents at rest/${clusterCount}`, "1/s", [
-      perSecond(after.agentRequests - before.agentRequests),
-    ]),
-    ...summariseMeasurements(`controller CPU at rest/${clusterCount}`, "% of a core", [
-      cpu(before.controller.cpuMs, after.controller.cpuMs),
-    ]),
-    ...summariseMeasurements(`API server CPU at rest/${clusterCount}`, "% of a core", [
-      cpu(before.apiserver.cpuMs, after.apiserver.cpuMs),
-    ]),
+    ...row("API calls at rest", "1/s", perSecond(calls.length)),
+    ...row("API writes at rest", "1/s", perSecond(writes.length)),
+    ...row("requests to agents at rest", "1/s", perSecond(after.agentRequests - before.agentRequests)),
+    ...row("controller CPU at rest", "% of a core", cpu("controller")),
+    ...row("API server CPU at rest", "% of a core", cpu("apiserver")),
     ...summariseMeasurements(`controller memory/${clusterCount}`, "MiB", memory),
-    ...summariseMeasurements(`controller memory, the most until then/${clusterCount}`, "MiB", [
-      after.controller.peakBytes / MIB,
-    ]),
+    ...row("controller memory, the most until then", "MiB", after.controller.peakBytes / MIB),
   ];
 }
 
@@ -210,11 +196,7 @@ async function timeConfigChange(
 ): Promise<number> {
   const from = Date.now();
   const patch = { spec: { config: { max_connections: connections } } };
-  await forEachConcurrently(
-    count,
-    8,
-    async (index) => void (await kube.patch(buildClusterRef(index), patch)),
-  );
+  await forEachConcurrently(count, (index) => kube.patch(buildClusterRef(index), patch));
   await waitForChangedClusters(kube, count, 25);
   return (Date.now() - from) / 1000;
 }
@@ -225,17 +207,14 @@ async function waitForChangedClusters(
   count: number,
   intervalMs: number,
 ): Promise<void> {
+  const options = { deadlineMs: 180_000, intervalMs };
   for (let index = 0; index < count; index++)
-    await waitFor(
-      `cluster ${getNumberedClusterKey(index)} to apply the change`,
-      { deadlineMs: 180_000, intervalMs },
-      async () => {
-        const cluster = await kube.get<MySQLCluster>(buildClusterRef(index));
-        return cluster && isReadyAtCurrentGeneration(cluster)
-          ? { value: undefined }
-          : `the phase is ${cluster?.status?.phase}`;
-      },
-    );
+    await waitFor(`cluster ${getNumberedClusterKey(index)} to apply the change`, options, async () => {
+      const cluster = await kube.get<MySQLCluster>(buildClusterRef(index));
+      return cluster && isReadyAtCurrentGeneration(cluster)
+        ? { value: undefined }
+        : `the phase is ${cluster?.status?.phase}`;
+    });
 }
 
 /** Sends dry-run creations from `clients` concurrent clients through the mutating and validating webhooks. */
@@ -300,11 +279,7 @@ export async function measureControllerRestart(
   await installation.operator.controller?.stop("SIGKILL");
   const changed = Math.max(1, Math.floor(clusterCount / 10));
   const patch = { spec: { failover: { electionTimeout: "4s" } } };
-  await forEachConcurrently(
-    changed,
-    8,
-    async (index) => void (await installation.kube.patch(buildClusterRef(index), patch)),
-  );
+  await forEachConcurrently(changed, (index) => installation.kube.patch(buildClusterRef(index), patch));
   // A restarted controller sends every agent its intent again.
   const reached = new Set<string>();
   const stopListening = installation.listen((message) => {
@@ -327,21 +302,14 @@ export async function measureControllerRestart(
   const after = installation.sampleUsage();
   const calls = installation.listApiCalls(before, after, isOperatorRequest);
   if (process.env["VERBOSE"] !== undefined) printTopApiCalls(calls);
+  const row = createRowBuilder(clusterCount);
   return [
-    ...summariseMeasurements(`restart: API calls/${clusterCount}`, "calls", [calls.length]),
-    ...summariseMeasurements(`restart: controller CPU/${clusterCount}`, "s", [after.controller.cpuMs / 1000]),
-    ...summariseMeasurements(`restart: API server CPU/${clusterCount}`, "s", [
-      (after.apiserver.cpuMs - before.apiserver.cpuMs) / 1000,
-    ]),
-    ...summariseMeasurements(`restart: CPU of the simulated agents/${clusterCount}`, "s", [
-      (after.nodes.cpuMs - before.nodes.cpuMs) / 1000,
-    ]),
-    ...summariseMeasurements(`restart: the controller is up/${clusterCount}`, "s", [upMs / 1000]),
-    ...summariseMeasurements(`restart: every cluster was looked at/${clusterCount}`, "s", [
-      reconciledMs / 1000,
-    ]),
-    ...summariseMeasurements(`restart: what changed meanwhile is done/${clusterCount}`, "s", [
-      caughtUpMs / 1000,
-    ]),
+    ...row("restart: API calls", "calls", calls.length),
+    ...row("restart: controller CPU", "s", after.controller.cpuMs / 1000),
+    ...row("restart: API server CPU", "s", (after.apiserver.cpuMs - before.apiserver.cpuMs) / 1000),
+    ...row("restart: CPU of the simulated agents", "s", (after.nodes.cpuMs - before.nodes.cpuMs) / 1000),
+    ...row("restart: the controller is up", "s", upMs / 1000),
+    ...row("restart: every cluster was looked at", "s", reconciledMs / 1000),
+    ...row("restart: what changed meanwhile is done", "s", caughtUpMs / 1000),
   ];
 }

@@ -119,17 +119,10 @@ async function compareThroughput(
           durationMs,
         });
         const untilIdleMs = await waitForIdleCpu(idleUtilisation);
-        samples.push({
-          setupName,
-          writers,
-          round,
-          commitsPerSecond,
-          p50Ms: latencyMs.p50,
-          p99Ms: latencyMs.p99,
-          untilIdleMs,
-        });
+        const { p50: p50Ms, p99: p99Ms } = latencyMs;
+        samples.push({ setupName, writers, round, commitsPerSecond, p50Ms, p99Ms, untilIdleMs });
         printProgressLine(
-          `${round + 1}/${rounds}  ${setupName.padEnd(18)} ${String(writers).padStart(2)} writers  ${commitsPerSecond} /s  p50 ${latencyMs.p50} p99 ${latencyMs.p99} ms  idle after ${untilIdleMs} ms`,
+          `${round + 1}/${rounds}  ${setupName.padEnd(18)} ${String(writers).padStart(2)} writers  ${commitsPerSecond} /s  p50 ${p50Ms} p99 ${p99Ms} ms  idle after ${untilIdleMs} ms`,
         );
       }
     }
@@ -145,27 +138,12 @@ function buildResultRows(samples: readonly ThroughputSample[]): BenchmarkResultR
     const own = SETUP_NAMES.flatMap((setupName) => {
       const matching = samples.filter((one) => one.setupName === setupName && one.writers === writers);
       const name = `${setupName}, ${writersLabel}`;
+      const values = (key: Exclude<keyof ThroughputSample, "setupName">) => matching.map((one) => one[key]);
       return [
-        ...summariseMeasurements(
-          `${name}: commits`,
-          "1/s",
-          matching.map(({ commitsPerSecond }) => commitsPerSecond),
-        ),
-        ...summariseMeasurements(
-          `${name}: latency p50`,
-          "ms",
-          matching.map(({ p50Ms }) => p50Ms),
-        ),
-        ...summariseMeasurements(
-          `${name}: latency p99`,
-          "ms",
-          matching.map(({ p99Ms }) => p99Ms),
-        ),
-        ...summariseMeasurements(
-          `${name}: until the cores rest`,
-          "ms",
-          matching.map(({ untilIdleMs }) => untilIdleMs),
-        ),
+        ...summariseMeasurements(`${name}: commits`, "1/s", values("commitsPerSecond")),
+        ...summariseMeasurements(`${name}: latency p50`, "ms", values("p50Ms")),
+        ...summariseMeasurements(`${name}: latency p99`, "ms", values("p99Ms")),
+        ...summariseMeasurements(`${name}: until the cores rest`, "ms", values("untilIdleMs")),
       ];
     });
     const compared = SETUP_NAMES.slice(1).flatMap((to) =>

@@ -84,18 +84,10 @@ async function compareCopies(source: ExternalLinkSource, dataset: BenchmarkDatas
     return usage.seconds;
   };
   const own = await measure("Porpoise", copyWithPorpoise);
-  recordGoal(
-    "copy time relative to mydumper",
-    own / (await measure("mydumper", copyWithMydumper)),
-    "at most",
-    1.3,
-  );
-  recordGoal(
-    "copy time relative to mysqldump",
-    own / (await measure("mysqldump", copyWithMysqldump)),
-    "at most",
-    1,
-  );
+  const mydumper = await measure("mydumper", copyWithMydumper);
+  recordGoal("copy time relative to mydumper", own / mydumper, "at most", 1.3);
+  const mysqldump = await measure("mysqldump", copyWithMysqldump);
+  recordGoal("copy time relative to mysqldump", own / mysqldump, "at most", 1);
 }
 
 async function compareCatchUp(

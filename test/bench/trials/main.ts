@@ -94,23 +94,20 @@ async function main(): Promise<void> {
   // The first signal finishes the current trial and writes the results. A second one exits immediately.
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => (deadline.at = 0));
   try {
+    const random = createSeededRandom(seed);
     const plan = {
       fleet,
       trialLog,
       scenarios,
       trialCounts,
-      random: createSeededRandom(seed),
+      random,
       deadline,
       commit: describeCurrentCommit(),
     };
     const known = trialLog.all().length;
     const abandoned = await runTrials(plan);
-    const written = new Set(
-      trialLog
-        .all()
-        .slice(known)
-        .map(({ subject }) => subject),
-    );
+    const added = trialLog.all().slice(known);
+    const written = new Set(added.map(({ subject }) => subject));
     for (const subject of fleet.clusters.values())
       if (written.has(subject.name) && !abandoned.has(subject.name)) await compareTables(subject);
   } finally {
@@ -222,18 +219,12 @@ async function runAndRecordTrial(
   pair: ScheduledTrial,
   lastLeaderships: Map<TrialClusterName, PrimaryAndTerm>,
 ): Promise<boolean> {
-  const { fleet, trialLog, random, trialCounts } = plan;
+  const { fleet, trialLog, random, trialCounts, commit } = plan;
   const subject = fleet.clusters.get(pair.subject);
   if (!subject) throw new Error(`unknown benchmark cluster ${pair.subject}`);
   const startedAt = Date.now();
   try {
-    const options = {
-      scenario: pair.row,
-      subject,
-      clients: fleet.getClients(subject),
-      random,
-      commit: plan.commit,
-    };
+    const options = { scenario: pair.row, subject, clients: fleet.getClients(subject), random, commit };
     const { record, primaryBefore, primaryAfter } = await runFailoverTrial(options);
     // Elections between trials also count as unexpected. Group Replication has no term that would reveal
     // them.
@@ -257,7 +248,7 @@ async function runAndRecordTrial(
     const none = { acknowledged: 0, lost: 0, divergent: 0, falseFailovers: unexplained };
     const at = new Date(startedAt).toISOString();
     const failed = getFirstErrorLine(cause);
-    trialLog.add({ ...pair, at, commit: plan.commit, cycleMs: Date.now() - startedAt, ...none, failed });
+    trialLog.add({ ...pair, at, commit, cycleMs: Date.now() - startedAt, ...none, failed });
     printProgressLine(`${formatTrialKey(pair)}: failed: ${failed}`);
     if (unexplained > 0) await keepElectionLogs(subject, pair, cause);
     return false;

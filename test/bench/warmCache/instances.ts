@@ -66,11 +66,8 @@ export async function makePrimary(cluster: LoopbackCluster, target: LoopbackInst
 /** Gives a table a new tablespace ID and page layout on the primary only. */
 export async function rebuildTableLocally(primary: LoopbackInstance, table: string): Promise<void> {
   const { username: user, password } = TEST_MYSQL_ACCOUNTS.system;
-  const connection = await createConnection({
-    socketPath: join(primary.directory, "run/mysqld.sock"),
-    user,
-    password,
-  });
+  const socketPath = join(primary.directory, "run/mysqld.sock");
+  const connection = await createConnection({ socketPath, user, password });
   try {
     await connection.query("SET sql_log_bin = 0");
     await connection.query(`ALTER TABLE ${table} FORCE`);

@@ -34,13 +34,8 @@ const crashUntilAlerted = (drill: DrillContext, crash = runMemoryHungryClient): 
 /** The host has no route to cluster IPs, so this connects to the Service's endpoint. */
 async function connectToPrimaryService(drill: DrillContext): Promise<Connection> {
   const slice = resourceNames.primaryService(drill.cluster.name);
-  const ip = await drill.kubectl(
-    "get",
-    "endpointslice",
-    slice,
-    "-o",
-    "jsonpath={.endpoints[0].addresses[0]}",
-  );
+  const output = "jsonpath={.endpoints[0].addresses[0]}";
+  const ip = await drill.kubectl("get", "endpointslice", slice, "-o", output);
   if (ip.trim() === "") throw new Error(`the Service ${slice} has no endpoint`);
   return connectWithCredentials(await readApplicationCredentials(drill.cluster), ip.trim(), 5_000);
 }

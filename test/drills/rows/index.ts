@@ -1,4 +1,3 @@
-/** The table of drills. */
 import type { Drill } from "../drill";
 import { ACCOUNT_DRILLS } from "./accounts";
 import { BACKUP_DRILLS } from "./backups";

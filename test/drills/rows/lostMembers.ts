@@ -36,12 +36,8 @@ async function destroyMajority(drill: DrillContext): Promise<void> {
   await drill.verifyRows();
   const survivor = await findMember(drill, "replica");
   const lost = (await readInstancePods(drill.cluster)).filter(({ name }) => name !== survivor.name);
-  await drill.kubectl(
-    "delete",
-    "pvc",
-    ...lost.map(({ instance }) => resourceNames.dataVolume(instance)),
-    "--wait=false",
-  );
+  const claims = lost.map(({ instance }) => resourceNames.dataVolume(instance));
+  await drill.kubectl("delete", "pvc", ...claims, "--wait=false");
   await drill.kubectl("delete", "pods", ...lost.map(({ name }) => name), "--grace-period=1");
 }
 

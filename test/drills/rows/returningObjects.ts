@@ -81,14 +81,8 @@ async function restoreObjectsWithDataFromStore(drill: DrillContext): Promise<voi
   );
   const manifest = join(getStoreDirectory(drill), path, "manifest.json");
   expect(existsSync(manifest)).toBe(true);
-  await kubectl([
-    "-n",
-    namespace,
-    "patch",
-    "mysqlbackup/nightly",
-    "--type=merge",
-    '--patch={"spec":{"deletionPolicy":"delete"}}',
-  ]);
+  const patch = '--patch={"spec":{"deletionPolicy":"delete"}}';
+  await kubectl(["-n", namespace, "patch", "mysqlbackup/nightly", "--type=merge", patch]);
   await runWaitingKubectl(namespace, "delete", "mysqlbackup/nightly");
   expect(existsSync(manifest)).toBe(false);
   await drill.waitUntilMonitored(ref);

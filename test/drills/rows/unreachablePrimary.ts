@@ -29,14 +29,8 @@ async function waitForProbe(drill: DrillContext, wanted: "True" | "False"): Prom
 /** Drops the packets to the pod's MySQL port, except those from the cluster's own pods. */
 async function blockClients(drill: DrillContext, pod: string): Promise<void> {
   const selector = `${LABEL.cluster}=${drill.cluster.name}`;
-  const addresses = await drill.kubectl(
-    "get",
-    "pods",
-    "-l",
-    selector,
-    "-o",
-    "jsonpath={.items[*].status.podIP}",
-  );
+  const output = "jsonpath={.items[*].status.podIP}";
+  const addresses = await drill.kubectl("get", "pods", "-l", selector, "-o", output);
   const { pausePid } = await findRunningPod(pod);
   const iptables = [`--net=/proc/${pausePid}/ns/net`, "--", "iptables", "-w", "-A", "INPUT"];
   const port = ["-p", "tcp", "--dport", String(MYSQL_PORT)];

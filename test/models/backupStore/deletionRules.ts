@@ -110,10 +110,8 @@ function checkRestorableTimes(
     const times = [sinceMs, ...history.transactions.map(({ committedMs }) => committedMs), nowMs].filter(
       (timeMs) => timeMs >= sinceMs && timeMs < (history.endMs ?? Infinity),
     );
-    const lostMs = findLostTime(
-      history,
-      times.filter((timeMs) => wasArchiving(simulation, site, history, timeMs)),
-    );
+    const archived = times.filter((timeMs) => wasArchiving(simulation, site, history, timeMs));
+    const lostMs = findLostTime(history, archived);
     if (lostMs !== undefined)
       simulation.recordViolation(
         "2: the times within archive.keep stay restorable",

@@ -127,15 +127,12 @@ async function checkWindow(simulation: StoreSimulation, site: Site, position: nu
   const refusal = await checkTarget(simulation, site, timeMs);
   if (refusal === undefined) return;
   // The plugin does not see a guest's backup, but a restore from the folder does.
-  const plan = await planRestore(store.open(site.name), getHistoryPath(cluster), {
-    time: formatTime(timeMs),
-  });
+  const to = { time: formatTime(timeMs) };
+  const plan = await planRestore(store.open(site.name), getHistoryPath(cluster), to);
   const restored = executePlan(simulation, plan);
   if (typeof restored === "string") return fail(timeMs, `is refused: ${refusal}`);
-  checkRows(simulation, `A restore from the folder to ${formatTimestamp(timeMs)}`, restored, {
-    history,
-    timeMs,
-  });
+  const command = `A restore from the folder to ${formatTimestamp(timeMs)}`;
+  checkRows(simulation, command, restored, { history, timeMs });
 }
 
 function checkHole(simulation: StoreSimulation, site: Site, history: History): void {

@@ -81,6 +81,8 @@ function listGenerators(choose: Choose): readonly (readonly [weight: number, gen
     method: choose(METHODS),
     expiresDays: choose([undefined, undefined, 2, 15]),
   });
+  const requester = () => choose(["production", "production", "drill"] as const);
+  const skewDays = () => choose([30, 30, -30]);
   const component = () => choose(["controller", "archiver"] as const);
   return [
     [14, () => ({ do: "wait", hours: choose([2, 24, 96, 240, 504]), commits: choose([0, 1, 2, 2]) })],
@@ -89,14 +91,7 @@ function listGenerators(choose: Choose): readonly (readonly [weight: number, gen
     [1, () => ({ do: "editSchedule", change: { cron: choose(CRON_EXPRESSIONS) } })],
     [1, () => ({ do: "editSchedule", change: { suspend: choose([true, false]) } })],
     [2, () => ({ do: "editArchive", keepDays: choose([undefined, 2, 7, 30]) })],
-    [
-      3,
-      () => ({
-        do: "backUp",
-        requester: choose(["production", "production", "drill"]),
-        template: template(),
-      }),
-    ],
+    [3, () => ({ do: "backUp", requester: requester(), template: template() })],
     [1, () => ({ do: "backUp", requester: "guest", template: { ...template(), method: "full" } })],
     [1, () => ({ do: "deleteBackup", position: position() })],
     [1, () => ({ do: "restoreInPlace", position: position() })],
@@ -111,15 +106,7 @@ function listGenerators(choose: Choose): readonly (readonly [weight: number, gen
     [1, () => ({ do: "failListings" })],
     [2, () => ({ do: "omitFromListings", target: choose(["segment", "backup"]), position: position() })],
     [1, () => ({ do: "hideSnapshots" })],
-    [
-      2,
-      () => ({
-        do: "skewClock",
-        component: component(),
-        days: choose([30, 30, -30]),
-        hours: choose([2, 96]),
-      }),
-    ],
+    [2, () => ({ do: "skewClock", component: component(), days: skewDays(), hours: choose([2, 96]) })],
   ];
 }
 

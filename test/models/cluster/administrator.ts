@@ -55,10 +55,8 @@ export class Administrator {
     const name = kind === "MySQLCluster" ? "shop" : (existing ?? `step${this.transcript.length}`);
     const spec = before ? (computeMergePatch(before, after) as Fields | undefined) : after;
     if (!spec) return;
-    const { denial, warnings } = await this.submit(
-      { verb: before ? "patch" : "create", kind, name, spec },
-      isMistake,
-    );
+    const verb = before ? "patch" : "create";
+    const { denial, warnings } = await this.submit({ verb, kind, name, spec }, isMistake);
     if (denial !== undefined) return;
     this.manifests.set(kind, after);
     this.edits.push({ kind, name, before, after });
@@ -70,11 +68,7 @@ export class Administrator {
   async revert(): Promise<void> {
     const { kind, name, before, after } = this.edits.pop()!;
     if (kind === "MySQLOperation") {
-      if (
-        this.checker.latestObservation.operations.some(
-          (one) => one.metadata.name === name && isUnfinished(one),
-        )
-      )
+      if (this.checker.latest.operations.some((one) => one.metadata.name === name && isUnfinished(one)))
         await this.submit({ verb: "patch", kind, name, spec: { cancel: true } });
       return;
     }
@@ -92,7 +86,7 @@ export class Administrator {
   }
 
   async crashPrimary(): Promise<void> {
-    const instance = this.checker.latestObservation.primary!;
+    const instance = this.checker.latest.primary!;
     this.transcript.push(`make sandbox-fault F="kill ${instance}-0 mysqld"`);
     this.checker.recordCrash();
     this.isSettled = false;
@@ -118,28 +112,21 @@ export class Administrator {
     while (this.canRevert) await this.revert();
     await this.settle();
     // Stopping and fencing are undone by their opposite operations, and not by a manifest.
-    if (this.checker.latestObservation.cluster.spec.stopped === true)
+    if (this.checker.latest.cluster.spec.stopped === true)
       await this.edit("MySQLOperation.type", "start", false);
     await this.settle();
-    for (const { name, member } of this.checker.latestObservation.instances)
+    for (const { name, member } of this.checker.latest.instances)
       if (member?.fenced) await this.edit("MySQLOperation.unfence.instances[]", name, false);
     await this.settle();
-    const { latestObservation } = this.checker;
+    const { latest } = this.checker;
     // Restarts may still be waiting for a maintenance window.
-    if (
-      !(latestObservation.cluster.spec.maintenance?.restarts === "window"
-        ? isHealthy(latestObservation)
-        : isConverged(latestObservation))
-    )
-      throw new Violation("rule 2, revert did not recover", describeStatus(latestObservation));
+    const mayWait = latest.cluster.spec.maintenance?.restarts === "window";
+    if (!(mayWait ? isHealthy(latest) : isConverged(latest)))
+      throw new Violation("rule 2, revert did not recover", describeStatus(latest));
   }
 
   describe(violation: Violation): string {
-    return [
-      violation.message,
-      ...this.transcript,
-      `# ${describeStatus(this.checker.latestObservation)}`,
-    ].join("\n");
+    return [violation.message, ...this.transcript, `# ${describeStatus(this.checker.latest)}`].join("\n");
   }
 
   private async submit(request: Request, isMistake = false): Promise<Response> {
@@ -160,10 +147,10 @@ export class Administrator {
     for (let tick = 0; tick < ticks && !this.isSettled; tick++) {
       await environment.advance();
       checker.checkTransition(await environment.observe());
-      this.isSettled = environment.isSettled(checker.latestObservation);
+      this.isSettled = environment.isSettled(checker.latest);
     }
     if (this.isSettled) checker.checkSettled();
-    const lost = await environment.findLostRows?.(checker.latestObservation);
+    const lost = await environment.findLostRows?.(checker.latest);
     if (lost !== undefined) throw new Violation("acknowledged rows are missing", lost);
   }
 }

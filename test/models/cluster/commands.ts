@@ -45,8 +45,7 @@ export const crash = (): Command =>
     "crash",
     "settle",
     (model) => model.crashPrimary(),
-    ({ checker: { latestObservation } }) =>
-      isConverged(latestObservation) && latestObservation.cluster.spec.failover?.auto !== false,
+    ({ checker: { latest } }) => isConverged(latest) && latest.cluster.spec.failover?.auto !== false,
   );
 
 /** Fields that can disrupt an instance are chosen more often. The last two patterns cover all fields. */

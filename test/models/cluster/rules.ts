@@ -64,12 +64,20 @@ const countEvents = ({ events }: Observation, reason: string): number =>
 const findElection = ({ instances, primary }: Observation) =>
   instances.find(({ name }) => name === primary)?.member?.lastFailover;
 
+const NOTHING_HAPPENED = {
+  requests: 0,
+  isTroubled: false,
+  wasStopped: false,
+  hadCrash: false,
+  stalledBy: "",
+};
+
 export class RuleChecker {
   /** The number of disruptions that were compared with a plan. */
   disruptionCount = 0;
   private announcements: Announcement[] = [];
   /** The healthy instances that Porpoise took down and that are not back, with the spec's generation then. */
-  private readonly disruptedInstances = new Map<string, number | undefined>();
+  private readonly disrupted = new Map<string, number | undefined>();
   private readonly operationStarts = new Map<string, Observation>();
   /** The mysqld exits that agents have reported. An overloaded machine adds some that no command caused. */
   readonly crashes = new Set<string>();
@@ -78,18 +86,12 @@ export class RuleChecker {
   private isFailbackAnnounced = false;
   /** The last converged state, and what has happened since. */
   private baseline: Observation;
-  private sinceBaseline = {
-    requests: 0,
-    isTroubled: false,
-    wasStopped: false,
-    hadCrash: false,
-    stalledBy: "",
-  };
+  private sinceBaseline = { ...NOTHING_HAPPENED };
 
-  constructor(public latestObservation: Observation) {
-    this.baseline = latestObservation;
-    this.term = findElection(latestObservation)?.term ?? 0;
-    this.initialCrashEvents = countEvents(latestObservation, "MysqldEnded");
+  constructor(public latest: Observation) {
+    this.baseline = latest;
+    this.term = findElection(latest)?.term ?? 0;
+    this.initialCrashEvents = countEvents(latest, "MysqldEnded");
   }
 
   recordRequest(request: Request, warnings: readonly string[], isMistake: boolean): void {
@@ -101,13 +103,13 @@ export class RuleChecker {
     const mayFallBack = isMistake && warnings.some((line) => line.startsWith("plan: fallback:"));
     const rollsBack = warnings.some((line) => /^plan: cancel: .*restart again/.test(line));
     if (mayFallBack || rollsBack)
-      for (const { name } of this.latestObservation.instances)
+      for (const { name } of this.latest.instances)
         this.announcements.push({ action: "restart", instance: name, ignoresWindow: rollsBack });
     this.isFailbackAnnounced ||= warnings.some((line) => /^plan: .*weight.*switchover/.test(line));
     this.sinceBaseline.requests++;
     this.sinceBaseline.isTroubled ||= isMistake;
     if (request.kind === "MySQLOperation" && request.verb === "create")
-      this.operationStarts.set(request.name, this.latestObservation);
+      this.operationStarts.set(request.name, this.latest);
   }
 
   recordCrash(): void {
@@ -115,8 +117,8 @@ export class RuleChecker {
   }
 
   checkTransition(after: Observation): void {
-    const before = this.latestObservation;
-    this.latestObservation = after;
+    const before = this.latest;
+    this.latest = after;
     this.sinceBaseline.wasStopped ||= isStopped(after);
     if (hasCondition(after, "Stalled"))
       this.sinceBaseline.stalledBy =
@@ -129,26 +131,26 @@ export class RuleChecker {
 
   private observeCrashes(): void {
     const known = this.crashes.size;
-    for (const { name, member } of this.latestObservation.instances)
+    for (const { name, member } of this.latest.instances)
       if (member?.lastEnd) this.crashes.add(`${member.lastEnd.at}: mysqld on ${name} ${member.lastEnd.how}`);
     if (this.crashes.size > known) this.recordCrash();
   }
 
   private checkRemovals(before: Observation): void {
-    for (const { name, podUid, claimUid, isHealthy } of this.latestObservation.instances) {
+    for (const { name, podUid, claimUid, isHealthy } of this.latest.instances) {
       const previous = before.instances.find((instance) => instance.name === name && instance.isHealthy);
       if (previous?.claimUid !== undefined && previous.claimUid !== claimUid)
         this.consumeAnnouncement("rebuild", name, before);
       if (previous && previous.podUid !== podUid && !this.sinceBaseline.wasStopped) {
         this.consumeAnnouncement("restart", name, before);
-        this.disruptedInstances.set(name, before.cluster.metadata.generation);
+        this.disrupted.set(name, before.cluster.metadata.generation);
       }
-      if (isHealthy) this.disruptedInstances.delete(name);
+      if (isHealthy) this.disrupted.delete(name);
     }
   }
 
   private checkSwitchover(before: Observation): void {
-    const election = findElection(this.latestObservation);
+    const election = findElection(this.latest);
     if (!election || election.term <= this.term) return;
     this.term = election.term;
     // Weights are a standing instruction, which applies again after every change of the primary.
@@ -166,7 +168,7 @@ export class RuleChecker {
       ...this.announcements.filter((one) => one.action === wanted && one.instance === undefined),
     ]);
     if (matching.length === 0) throw new Violation(`rule 3, unannounced ${action}`, instance);
-    const isClosed = isWindowClosed(before) && isWindowClosed(this.latestObservation);
+    const isClosed = isWindowClosed(before) && isWindowClosed(this.latest);
     const used = matching.find(({ ignoresWindow }) => ignoresWindow === isClosed) ?? matching[0]!;
     if (isClosed && !used.ignoresWindow)
       throw new Violation(`rule 3, ${action} outside the window`, instance);
@@ -178,35 +180,27 @@ export class RuleChecker {
     const start = this.operationStarts.get(name);
     if (!start || isUnfinished(operation)) return;
     this.operationStarts.delete(name);
-    if (operation.status?.phase === "Succeeded" && !isAchieved(operation, start, this.latestObservation))
+    if (operation.status?.phase === "Succeeded" && !isAchieved(operation, start, this.latest))
       throw new Violation("rule 4, operation succeeded without effect", `${operation.spec.type} ${name}`);
   }
 
   /** Checks what must hold once nothing more is going to happen. */
   checkSettled(): void {
-    const { latestObservation } = this;
-    if (latestObservation.cluster.spec.paused === true || isStopped(latestObservation)) return;
+    const { latest } = this;
+    if (latest.cluster.spec.paused === true || isStopped(latest)) return;
     this.checkReplacements();
     this.checkReports();
-    if (!isConverged(latestObservation)) return;
+    if (!isConverged(latest)) return;
     this.checkCalm();
     this.announcements = [];
-    this.baseline = latestObservation;
-    this.sinceBaseline = {
-      requests: 0,
-      isTroubled: false,
-      wasStopped: false,
-      hadCrash: false,
-      stalledBy: "",
-    };
+    this.baseline = latest;
+    this.sinceBaseline = { ...NOTHING_HAPPENED };
   }
 
   private checkReplacements(): void {
-    const { instances, cluster } = this.latestObservation;
+    const { instances, cluster } = this.latest;
     // A mistake that is made while a pod is already down could not have been checked beforehand.
-    const lost = instances.filter(
-      ({ name }) => this.disruptedInstances.get(name) === cluster.metadata.generation,
-    );
+    const lost = instances.filter(({ name }) => this.disrupted.get(name) === cluster.metadata.generation);
     const blocked = lost.find(({ podBlocker }) => podBlocker !== undefined);
     if (blocked) throw new Violation("rule 1, replacement is not viable", blocked.podBlocker ?? "");
     if (lost.length > 1)
@@ -214,29 +208,29 @@ export class RuleChecker {
   }
 
   private checkReports(): void {
-    const { latestObservation } = this;
-    const status = JSON.stringify(latestObservation.cluster.status);
-    const hidden = latestObservation.reconcileErrors?.find(
+    const { latest } = this;
+    const status = JSON.stringify(latest.cluster.status);
+    const hidden = latest.reconcileErrors?.find(
       (error) => !status.includes(JSON.stringify(error).slice(1, -1)),
     );
-    if (hidden !== undefined && !hasCondition(latestObservation, "Stalled"))
+    if (hidden !== undefined && !hasCondition(latest, "Stalled"))
       throw new Violation("rule 4, hidden error", hidden);
-    if (latestObservation.isOutOfMemory === true && !/OOM|out of memory/i.test(status))
+    if (latest.isOutOfMemory === true && !/OOM|out of memory/i.test(status))
       throw new Violation("rule 4, hidden OOM kill", "the status does not mention it");
-    if (hasCondition(latestObservation, "Available") && latestObservation.primary === undefined)
+    if (hasCondition(latest, "Available") && latest.primary === undefined)
       throw new Violation("rule 4, hidden outage", "Available is True without a primary");
-    const broken = latestObservation.instances.find(({ isHealthy, member }) => !isHealthy && !member?.fenced);
-    if (broken && !hasCondition(latestObservation, "Stalled"))
+    const broken = latest.instances.find(({ isHealthy, member }) => !isHealthy && !member?.fenced);
+    if (broken && !hasCondition(latest, "Stalled"))
       throw new Violation("rule 4, stuck without Stalled", broken.podBlocker ?? "a container keeps failing");
   }
 
   private checkCalm(): void {
-    const { latestObservation, baseline, sinceBaseline } = this;
-    const reportedCrashes = countEvents(latestObservation, "MysqldEnded") - this.initialCrashEvents;
+    const { latest, baseline, sinceBaseline } = this;
+    const reportedCrashes = countEvents(latest, "MysqldEnded") - this.initialCrashEvents;
     if (reportedCrashes > this.crashes.size) throw new Violation("rule 4, repeated event", "MysqldEnded");
     if (sinceBaseline.isTroubled || sinceBaseline.hadCrash || sinceBaseline.requests !== 1) return;
     const alarm = ["QuorumLost", "FailedOver"].find(
-      (reason) => countEvents(latestObservation, reason) > countEvents(baseline, reason),
+      (reason) => countEvents(latest, reason) > countEvents(baseline, reason),
     );
     if (alarm !== undefined || sinceBaseline.stalledBy !== "")
       throw new Violation("rule 4, alarm during a planned change", alarm ?? sinceBaseline.stalledBy);

@@ -7,6 +7,9 @@ import {
   type AdmissionDocRow,
 } from "./fixtures";
 
+const bootstrapFromNightly = (spec: object) =>
+  clusterFixture({ bootstrap: { restore: { backup: "nightly", ...spec } } });
+
 export const BACKUP_REJECTION_ROWS: readonly AdmissionDocRow[] = [
   {
     description: "two locations in one entry of `spec.backup.stores`",
@@ -50,29 +53,25 @@ export const BACKUP_REJECTION_ROWS: readonly AdmissionDocRow[] = [
   },
   {
     description: "a recovery target in the future",
-    create: clusterFixture({
-      bootstrap: { restore: { backup: "nightly", to: { time: "2126-11-13T02:30:00Z" } } },
-    }),
+    create: bootstrapFromNightly({ to: { time: "2126-11-13T02:30:00Z" } }),
     expectedMessage:
       "spec.bootstrap.restore.to.time: is in the future; got 2126-11-13T02:30:00Z. Use a time in the past, or set latest: true.",
   },
   {
     description: "a `gtid` target that is not a GTID set",
-    create: clusterFixture({ bootstrap: { restore: { backup: "nightly", to: { gtid: "23" } } } }),
+    create: bootstrapFromNightly({ to: { gtid: "23" } }),
     expectedMessage:
       "spec.bootstrap.restore.to.gtid: must be a GTID set; got 23. Use a value such as uuid:23.",
   },
   {
     description: "a `beforeGtid` target that is not a single GTID",
-    create: clusterFixture({ bootstrap: { restore: { backup: "nightly", to: { beforeGtid: "23" } } } }),
+    create: bootstrapFromNightly({ to: { beforeGtid: "23" } }),
     expectedMessage:
       "spec.bootstrap.restore.to.beforeGtid: must be a single GTID; got 23. Use a value such as uuid:23.",
   },
   {
     description: "skipping transactions without a recovery target",
-    create: clusterFixture({
-      bootstrap: { restore: { backup: "nightly", skipGtids: "3e11fa47-71ca-11e1-9e33-c80aa9429562:23" } },
-    }),
+    create: bootstrapFromNightly({ skipGtids: "3e11fa47-71ca-11e1-9e33-c80aa9429562:23" }),
     expectedMessage:
       "spec.bootstrap.restore.skipGtids: requires a recovery target, because transactions can be skipped only during binary log replay. Set spec.bootstrap.restore.to.",
   },
@@ -147,6 +146,8 @@ export const BACKUP_REJECTION_ROWS: readonly AdmissionDocRow[] = [
   },
 ];
 
+const restoreNightly = (spec: object) => resourceFixture("MySQLRestore", { backup: "nightly", ...spec });
+
 export const RESTORE_REJECTION_ROWS: readonly AdmissionDocRow[] = [
   {
     description: "replacing a cluster's data without confirmation",
@@ -157,7 +158,7 @@ export const RESTORE_REJECTION_ROWS: readonly AdmissionDocRow[] = [
   },
   {
     description: "two backups, or none",
-    create: resourceFixture("MySQLRestore", { backup: "nightly", store: "main", path: "x" }),
+    create: restoreNightly({ store: "main", path: "x" }),
     expectedMessage: "spec.backup: requires either backup, or store and path; got both. Set only one source.",
     isSchemaRule: true,
   },
@@ -170,17 +171,14 @@ export const RESTORE_REJECTION_ROWS: readonly AdmissionDocRow[] = [
   },
   {
     description: "more than one recovery target",
-    create: resourceFixture("MySQLRestore", {
-      backup: "nightly",
-      to: { latest: true, time: "2026-11-13T02:30Z" },
-    }),
+    create: restoreNightly({ to: { latest: true, time: "2026-11-13T02:30Z" } }),
     expectedMessage:
       "spec.to: requires exactly one of time, gtid, beforeGtid, latest; got 2 of them. Set exactly one.",
     isSchemaRule: true,
   },
   {
     description: "an invalid time, or a time without a time zone",
-    create: resourceFixture("MySQLRestore", { backup: "nightly", to: { time: "yesterday" } }),
+    create: restoreNightly({ to: { time: "yesterday" } }),
     expectedMessage:
       "spec.to.time: must be a time with its zone; got yesterday. Use a value such as 2026-11-13T02:30Z.",
     isSchemaRule: true,
@@ -188,34 +186,26 @@ export const RESTORE_REJECTION_ROWS: readonly AdmissionDocRow[] = [
   {
     description: "a time outside the recovery window",
     existing: [clusterFixture({}, { status: STATUS_WITH_RECOVERY_WINDOW })],
-    create: resourceFixture("MySQLRestore", {
-      backup: "nightly",
-      confirm: "shop",
-      to: { time: "2026-11-01T00:00Z" },
-    }),
+    create: restoreNightly({ confirm: "shop", to: { time: "2026-11-01T00:00Z" } }),
     expectedMessage:
       "spec.to.time: is outside the recovery window; got 2026-11-01T00:00Z. Choose 2026-11-13T02:30Z or later.",
   },
   {
     description: "system databases",
     existing: [healthyClusterFixture()],
-    create: resourceFixture("MySQLRestore", { backup: "nightly", confirm: "shop", databases: ["mysql"] }),
+    create: restoreNightly({ confirm: "shop", databases: ["mysql"] }),
     expectedMessage: "spec.databases: is reserved; got mysql. List only application databases.",
   },
   {
     description: "`tables` together with `databases`",
-    create: resourceFixture("MySQLRestore", {
-      backup: "nightly",
-      databases: ["app"],
-      tables: [{ database: "app", name: "orders" }],
-    }),
+    create: restoreNightly({ databases: ["app"], tables: [{ database: "app", name: "orders" }] }),
     expectedMessage:
       "spec.tables: cannot be combined with databases or followed; got databases. Remove one of the fields.",
     isSchemaRule: true,
   },
   {
     description: "`into` without `tables`",
-    create: resourceFixture("MySQLRestore", { backup: "nightly", into: "app_recovered" }),
+    create: restoreNightly({ into: "app_recovered" }),
     expectedMessage:
       "spec.into: requires tables; got app_recovered. List the tables to copy, or remove into.",
     isSchemaRule: true,
@@ -223,19 +213,14 @@ export const RESTORE_REJECTION_ROWS: readonly AdmissionDocRow[] = [
   {
     description: "a copy in the table's own database",
     existing: [healthyClusterFixture()],
-    create: resourceFixture("MySQLRestore", {
-      backup: "nightly",
-      into: "app",
-      tables: [{ database: "app", name: "orders" }],
-    }),
+    create: restoreNightly({ into: "app", tables: [{ database: "app", name: "orders" }] }),
     expectedMessage:
       "spec.into: must differ from the database of table app.orders; got app. Choose another database, or remove into to restore the table in place.",
   },
   {
     description: "two copies with the same name",
     existing: [healthyClusterFixture()],
-    create: resourceFixture("MySQLRestore", {
-      backup: "nightly",
+    create: restoreNightly({
       into: "app_recovered",
       tables: [
         { database: "app", name: "orders" },
@@ -247,7 +232,7 @@ export const RESTORE_REJECTION_ROWS: readonly AdmissionDocRow[] = [
   },
   {
     description: "changing `conclude` after it is set",
-    existing: [resourceFixture("MySQLRestore", { backup: "nightly", conclude: "accept" })],
+    existing: [restoreNightly({ conclude: "accept" })],
     patch: { spec: { conclude: "revert" } },
     expectedMessage:
       "spec.conclude: cannot be changed once it is set; got accept -> revert. Revert the change.",

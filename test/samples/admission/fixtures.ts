@@ -40,6 +40,10 @@ export interface AdmissionDocRow extends AdmissionCase {
   readonly isSchemaRule?: true;
 }
 
+export function buildRejection(create: ResourceFixture, expectedMessage: string): AdmissionCase {
+  return { create, expectedMessage };
+}
+
 export const hasRequest = ({ create, existing }: AdmissionCase): boolean =>
   (create ?? existing) !== undefined;
 
@@ -63,31 +67,27 @@ export const resourceFixture = (kind: string, spec: object = {}, name = "trial")
   name,
   spec: { cluster: "shop", ...spec },
 });
-export const readyMemberStatus = (name: string, role = "replica") => ({ name, role, ready: true });
-export const unreachableMemberStatus = (name: string) => ({ name, role: "unknown", ready: false });
+export const readyMember = (name: string, role = "replica") => ({ name, role, ready: true });
+export const unreachableMember = (name: string) => ({ name, role: "unknown", ready: false });
 
 /** Three healthy instances, with shop-1 as the primary. */
 export const HEALTHY_STATUS = {
   phase: "Ready",
   primary: "shop-1",
   quorum: { voters: 3, needed: 2, alive: 3 },
-  members: [readyMemberStatus("shop-0"), readyMemberStatus("shop-1", "primary"), readyMemberStatus("shop-2")],
+  members: [readyMember("shop-0"), readyMember("shop-1", "primary"), readyMember("shop-2")],
 };
 export const ONE_MEMBER_DOWN_STATUS = {
   primary: "shop-1",
   quorum: { voters: 3, needed: 2, alive: 2 },
-  members: [
-    unreachableMemberStatus("shop-0"),
-    readyMemberStatus("shop-1", "primary"),
-    readyMemberStatus("shop-2"),
-  ],
+  members: [unreachableMember("shop-0"), readyMember("shop-1", "primary"), readyMember("shop-2")],
 };
 export const ONE_VOLUME_DELETED_STATUS = {
   ...HEALTHY_STATUS,
   members: [
-    { ...readyMemberStatus("shop-0"), volumeDeleted: true },
-    readyMemberStatus("shop-1", "primary"),
-    readyMemberStatus("shop-2"),
+    { ...readyMember("shop-0"), volumeDeleted: true },
+    readyMember("shop-1", "primary"),
+    readyMember("shop-2"),
   ],
 };
 export const TWO_VOLUMES_DELETED_STATUS = {
@@ -101,11 +101,11 @@ export const TWO_MEMBERS_DOWN_STATUS = {
   primary: "shop-2",
   quorum: { voters: 5, needed: 3, alive: 3 },
   members: [
-    unreachableMemberStatus("shop-0"),
-    unreachableMemberStatus("shop-1"),
-    readyMemberStatus("shop-2", "primary"),
-    readyMemberStatus("shop-3"),
-    readyMemberStatus("shop-4"),
+    unreachableMember("shop-0"),
+    unreachableMember("shop-1"),
+    readyMember("shop-2", "primary"),
+    readyMember("shop-3"),
+    readyMember("shop-4"),
   ],
 };
 export const STATUS_WITH_RECOVERY_WINDOW = {
@@ -123,13 +123,8 @@ export function buildFixtureApiPath({ kind }: ResourceFixture, namespace: string
   return name === undefined ? root : `${root}/${name}`;
 }
 
-export function buildFixtureManifest({
-  kind,
-  name,
-  spec,
-  annotations,
-  topLevelFields,
-}: ResourceFixture): object {
+export function buildFixtureManifest(fixture: ResourceFixture): object {
+  const { kind, name, spec, annotations, topLevelFields } = fixture;
   const apiVersion = kind === "StorageClass" ? "storage.k8s.io/v1" : API_VERSION;
   return {
     apiVersion,

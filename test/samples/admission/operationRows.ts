@@ -2,7 +2,8 @@
 import {
   clusterFixture,
   resourceFixture,
-  unreachableMemberStatus,
+  readyMember,
+  unreachableMember,
   HEALTHY_STATUS,
   ONE_MEMBER_DOWN_STATUS,
   ONE_VOLUME_DELETED_STATUS,
@@ -10,6 +11,17 @@ import {
   healthyClusterFixture,
   type AdmissionDocRow,
 } from "./fixtures";
+
+const operation = (type: string, spec: object = {}) => resourceFixture("MySQLOperation", { type, ...spec });
+
+const FOURTH_MEMBER_DOWN_STATUS = {
+  ...HEALTHY_STATUS,
+  members: [...HEALTHY_STATUS.members, unreachableMember("shop-3")],
+};
+const NO_QUORUM_STATUS = {
+  quorum: { voters: 3, needed: 2, alive: 1 },
+  members: [unreachableMember("shop-0"), unreachableMember("shop-1"), readyMember("shop-2")],
+};
 
 export const OPERATION_REJECTION_ROWS: readonly AdmissionDocRow[] = [
   {
@@ -23,71 +35,47 @@ export const OPERATION_REJECTION_ROWS: readonly AdmissionDocRow[] = [
   {
     description: "an operation on a missing cluster in another namespace",
     namespace: "retail",
-    create: resourceFixture("MySQLOperation", { type: "stop", cluster: "web", clusterNamespace: "platform" }),
+    create: operation("stop", { cluster: "web", clusterNamespace: "platform" }),
     expectedMessage:
       "spec.clusterNamespace: cluster platform/web does not exist. Create it first, with retail in spec.allowedNamespaces.",
   },
   {
     description: "a switchover to a member that cannot become the primary",
-    existing: [
-      clusterFixture(
-        { instances: 4 },
-        {
-          status: {
-            ...HEALTHY_STATUS,
-            members: [...HEALTHY_STATUS.members, unreachableMemberStatus("shop-3")],
-          },
-        },
-      ),
-    ],
-    create: resourceFixture("MySQLOperation", { type: "switchover", switchover: { to: "shop-3" } }),
+    existing: [clusterFixture({ instances: 4 }, { status: FOURTH_MEMBER_DOWN_STATUS })],
+    create: operation("switchover", { switchover: { to: "shop-3" } }),
     expectedMessage:
       "spec.switchover.to: is not a healthy voting replica; got shop-3. Choose shop-0 or shop-2.",
   },
   {
     description: "a switchover to the primary",
     existing: [healthyClusterFixture()],
-    create: resourceFixture("MySQLOperation", { type: "switchover", switchover: { to: "shop-1" } }),
+    create: operation("switchover", { switchover: { to: "shop-1" } }),
     expectedMessage: "spec.switchover.to: is already the primary; got shop-1. Choose shop-0 or shop-2.",
   },
   {
     description: "a restart or rebuild of an unknown instance",
     existing: [healthyClusterFixture()],
-    create: resourceFixture("MySQLOperation", { type: "restart", restart: { instances: ["shop-7"] } }),
+    create: operation("restart", { restart: { instances: ["shop-7"] } }),
     expectedMessage:
       "spec.restart.instances: not an instance of shop; got shop-7. Choose shop-0, shop-1 or shop-2.",
   },
   {
     description: "a rebuild of the primary",
     existing: [healthyClusterFixture()],
-    create: resourceFixture("MySQLOperation", { type: "rebuild", rebuild: { instances: ["shop-1"] } }),
+    create: operation("rebuild", { rebuild: { instances: ["shop-1"] } }),
     expectedMessage: "spec.rebuild.instances: is the primary; got shop-1. Switch over first.",
   },
   {
     description: "a rebuild of the last healthy instance",
-    existing: [
-      clusterFixture(
-        {},
-        {
-          status: {
-            quorum: { voters: 3, needed: 2, alive: 1 },
-            members: [
-              unreachableMemberStatus("shop-0"),
-              unreachableMemberStatus("shop-1"),
-              { name: "shop-2", role: "replica", ready: true },
-            ],
-          },
-        },
-      ),
-    ],
-    create: resourceFixture("MySQLOperation", { type: "rebuild", rebuild: { instances: ["shop-2"] } }),
+    existing: [clusterFixture({}, { status: NO_QUORUM_STATUS })],
+    create: operation("rebuild", { rebuild: { instances: ["shop-2"] } }),
     expectedMessage:
       "spec.rebuild.instances: has the last healthy copy of the data; got shop-2. Repair another instance first.",
   },
   {
     description: "a rebuild of a voter that the quorum needs",
     existing: [clusterFixture({}, { status: ONE_MEMBER_DOWN_STATUS })],
-    create: resourceFixture("MySQLOperation", { type: "rebuild", rebuild: { instances: ["shop-2"] } }),
+    create: operation("rebuild", { rebuild: { instances: ["shop-2"] } }),
     expectedMessage:
       "spec.rebuild.instances: 2 of 3 voters are reachable, and the quorum needs all of them; got shop-2. Repair shop-0 first.",
   },
@@ -95,32 +83,32 @@ export const OPERATION_REJECTION_ROWS: readonly AdmissionDocRow[] = [
     description:
       "a rebuild of the only instance whose volume is not [deleted](members.md#accidental-pvc-deletion)",
     existing: [clusterFixture({}, { status: TWO_VOLUMES_DELETED_STATUS })],
-    create: resourceFixture("MySQLOperation", { type: "rebuild", rebuild: { instances: ["shop-2"] } }),
+    create: operation("rebuild", { rebuild: { instances: ["shop-2"] } }),
     expectedMessage:
       "spec.rebuild.instances: has the only volume that is not deleted; got shop-2. Wait until StorageHealthy is True.",
   },
   {
     description: "stopping while a volume in use is being deleted",
     existing: [clusterFixture({}, { status: ONE_VOLUME_DELETED_STATUS })],
-    create: resourceFixture("MySQLOperation", { type: "stop" }),
+    create: operation("stop"),
     expectedMessage:
       "spec.type: PVCs that were deleted while in use would be lost with their pods: data-shop-0-0; got stop. Wait until StorageHealthy is True.",
   },
   {
     description: "starting a running cluster",
     existing: [healthyClusterFixture()],
-    create: resourceFixture("MySQLOperation", { type: "start" }),
+    create: operation("start"),
     expectedMessage: "spec.type: shop is not stopped; got start. Use restart to restart it.",
   },
   {
     description: "stopping a stopped cluster",
     existing: [healthyClusterFixture({ stopped: true })],
-    create: resourceFixture("MySQLOperation", { type: "stop" }),
+    create: operation("stop"),
     expectedMessage: "spec.type: shop is already stopped; got stop. Use start to start it.",
   },
   {
     description: "a block that belongs to another type",
-    create: resourceFixture("MySQLOperation", { type: "restart", switchover: {} }),
+    create: operation("restart", { switchover: {} }),
     expectedMessage: "spec.switchover: is valid only with type switchover; got restart. Remove it.",
     isSchemaRule: true,
   },
@@ -131,7 +119,7 @@ export const OPERATION_REJECTION_ROWS: readonly AdmissionDocRow[] = [
   },
   {
     description: "changing an existing operation",
-    existing: [resourceFixture("MySQLOperation", { type: "restart" })],
+    existing: [operation("restart")],
     patch: { spec: { type: "stop" } },
     expectedMessage: "spec.type: cannot be changed after creation. Create a new MySQLOperation.",
     isSchemaRule: true,
@@ -144,28 +132,25 @@ export const OPERATION_REJECTION_ROWS: readonly AdmissionDocRow[] = [
   {
     description: "a failover while the cluster has a primary and a quorum",
     existing: [healthyClusterFixture()],
-    create: resourceFixture("MySQLOperation", { type: "failover", failover: { to: "shop-0" } }),
+    create: operation("failover", { failover: { to: "shop-0" } }),
     expectedMessage: "spec.type: shop still has a primary and a quorum; got failover. Use switchover.",
   },
   {
     description: "fencing the primary",
     existing: [healthyClusterFixture()],
-    create: resourceFixture("MySQLOperation", { type: "fence", fence: { instances: ["shop-1"] } }),
+    create: operation("fence", { fence: { instances: ["shop-1"] } }),
     expectedMessage: "spec.fence.instances: is the primary; got shop-1. Switch over first.",
   },
   {
     description: "an option that Porpoise sets",
     existing: [healthyClusterFixture()],
-    create: resourceFixture("MySQLOperation", {
-      type: "reconfigure",
-      reconfigure: { config: { log_bin: "OFF" } },
-    }),
+    create: operation("reconfigure", { reconfigure: { config: { log_bin: "OFF" } } }),
     expectedMessage: "spec.reconfigure.config.log_bin: is managed by Porpoise; got OFF. Remove it.",
   },
   {
     description: "accepting data loss in a planned promotion",
     existing: [healthyClusterFixture()],
-    create: resourceFixture("MySQLOperation", { type: "promote", promote: { acceptDataLoss: true } }),
+    create: operation("promote", { promote: { acceptDataLoss: true } }),
     expectedMessage: "spec.promote.acceptDataLoss: applies only to mode forced; got planned. Remove it.",
   },
 ];

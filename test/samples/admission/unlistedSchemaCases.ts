@@ -1,5 +1,6 @@
 /** Cases for the schema rules that docs/admission.md does not list individually. */
 import {
+  buildRejection,
   clusterFixture,
   readPoolFixture,
   resourceFixture,
@@ -8,10 +9,6 @@ import {
 } from "./fixtures";
 import { IMMUTABLE_FIELD_CASES, OPERATION_BLOCK_CASES } from "./immutableFields";
 
-const buildRejection = (create: ResourceFixture, expectedMessage: string): AdmissionCase => ({
-  create,
-  expectedMessage,
-});
 const bootstrap = (from: object) => clusterFixture({ bootstrap: from });
 const primary = (service: object) => clusterFixture({ services: { primary: service } });
 const backup = (spec: object) => resourceFixture("MySQLBackup", spec);
@@ -410,11 +407,10 @@ const OTHERS: readonly AdmissionCase[] = [
 ];
 
 export const UNLISTED_SCHEMA_CASES: readonly AdmissionCase[] = [
-  {
-    create: clusterFixture({ monitoring: { alerts: { runbookUrl: "wiki/runbooks" } } }),
-    expectedMessage:
-      "spec.monitoring.alerts.runbookUrl: must be an HTTP or HTTPS URL without an anchor, braces or spaces. Use a value such as https://wiki.example.com/runbooks.",
-  },
+  buildRejection(
+    clusterFixture({ monitoring: { alerts: { runbookUrl: "wiki/runbooks" } } }),
+    "spec.monitoring.alerts.runbookUrl: must be an HTTP or HTTPS URL without an anchor, braces or spaces. Use a value such as https://wiki.example.com/runbooks.",
+  ),
   ...NAMES,
   ...CLUSTERS,
   ...BOOTSTRAPS,

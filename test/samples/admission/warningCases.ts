@@ -2,7 +2,7 @@
 import { clusterFixture, resourceFixture, healthyClusterFixture, type AdmissionCase } from "./fixtures";
 import { ADMISSION_ADVICE_ROWS } from "./rows";
 
-const SUCCEEDED_BACKUP_STATUS = { phase: "Succeeded", path: "nightly", location: "s3://shop-mysql/nightly" };
+const SUCCEEDED_STATUS = { phase: "Succeeded", path: "nightly", location: "s3://shop-mysql/nightly" };
 
 /** The warning is expected whether or not the request is accepted. */
 export const ADMISSION_WARNING_CASES: readonly AdmissionCase[] = [
@@ -36,10 +36,8 @@ export const ADMISSION_WARNING_CASES: readonly AdmissionCase[] = [
   {
     existing: [
       {
-        kind: "MySQLBackup",
-        name: "nightly",
-        spec: { cluster: "shop", deletionPolicy: "delete" },
-        status: SUCCEEDED_BACKUP_STATUS,
+        ...resourceFixture("MySQLBackup", { deletionPolicy: "delete" }, "nightly"),
+        status: SUCCEEDED_STATUS,
       },
       healthyClusterFixture(),
     ],

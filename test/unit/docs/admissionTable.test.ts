@@ -22,10 +22,10 @@ const listMessages = (cases: readonly AdmissionCase[]): readonly string[] =>
   cases.map(({ expectedMessage }) => expectedMessage);
 
 describe("every documented message has an API server test", () => {
-  test.each(ALL_REJECTION_ROWS)("$says", ({ expectedMessage }) =>
+  test.each(ALL_REJECTION_ROWS)("$expectedMessage", ({ expectedMessage }) =>
     expect(listMessages(REJECTION_CASES)).toContain(expectedMessage),
   );
-  test.each(ADMISSION_ADVICE_ROWS)("$says", ({ expectedMessage }) =>
+  test.each(ADMISSION_ADVICE_ROWS)("$expectedMessage", ({ expectedMessage }) =>
     expect(listMessages(ADMISSION_WARNING_CASES)).toContain(expectedMessage),
   );
 });
@@ -36,17 +36,16 @@ test("every documented webhook message has a unit test", () => {
     .map((name) => readFileSync(join(ROOT, "webhooks", name), "utf8"))
     .join("\n");
   const inSchema = listMessages([...SCHEMA_REJECTION_CASES, ...UNLISTED_SCHEMA_CASES]);
-  const untested = [...ALL_REJECTION_ROWS, ...ADMISSION_ADVICE_ROWS].filter(
-    ({ expectedMessage }) =>
-      !inSchema.includes(expectedMessage) && !units.includes(withoutValues(extractRuleText(expectedMessage))),
+  const untested = listMessages([...ALL_REJECTION_ROWS, ...ADMISSION_ADVICE_ROWS]).filter(
+    (message) => !inSchema.includes(message) && !units.includes(withoutValues(extractRuleText(message))),
   );
-  expect(untested.map(({ expectedMessage }) => expectedMessage)).toEqual([]);
+  expect(untested).toEqual([]);
 });
 
 /** Extracts the rule from a message: "spec.x: is reserved; got y. Remove it." gives "is reserved". */
-function extractRuleText(expectedMessage: string): string {
+function extractRuleText(message: string): string {
   const [, words = ""] =
-    /^(?:(?:advice|(?:metadata|spec)[^ ]*): )?(.*?)(?:; got|\. |\.$)/.exec(expectedMessage) ?? [];
+    /^(?:(?:advice|(?:metadata|spec)[^ ]*): )?(.*?)(?:; got|\. |\.$)/.exec(message) ?? [];
   return words;
 }
 
@@ -61,11 +60,10 @@ const EXEMPT_MESSAGES = /spec\.type: .* got promote\./;
 
 test("every tested rejection rule is documented", () => {
   const here = ALL_REJECTION_ROWS.map(({ expectedMessage }) => extractRuleText(expectedMessage));
-  const missing = [...SCHEMA_REJECTION_CASES, ...WEBHOOK_REJECTION_CASES].filter(
-    ({ expectedMessage }) =>
-      !EXEMPT_MESSAGES.test(expectedMessage) && !here.some((rule) => expectedMessage.includes(rule)),
+  const missing = listMessages([...SCHEMA_REJECTION_CASES, ...WEBHOOK_REJECTION_CASES]).filter(
+    (message) => !EXEMPT_MESSAGES.test(message) && !here.some((rule) => message.includes(rule)),
   );
-  expect(listMessages(missing)).toEqual([]);
+  expect(missing).toEqual([]);
 });
 
 test("docs/admission.md is up to date (regenerate it with UPDATE_GOLDEN=1)", () => {

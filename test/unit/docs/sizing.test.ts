@@ -21,12 +21,8 @@ test("the sizing page lists the options derived from an instance's memory", () =
   expect(documented).toHaveLength(4);
   for (const [, memory = "", ...figures] of documented) {
     const options = computeDefaultOptions(parseQuantity(memory));
-    const {
-      innodb_buffer_pool_size: pool,
-      max_connections: maxConnections,
-      innodb_redo_log_capacity: redo,
-    } = options;
-    expect(figures.slice(0, 3)).toEqual([sized(pool), maxConnections, sized(redo)]);
+    const { innodb_buffer_pool_size: pool, max_connections, innodb_redo_log_capacity: redo } = options;
+    expect(figures.slice(0, 3)).toEqual([sized(pool), max_connections, sized(redo)]);
   }
 });
 

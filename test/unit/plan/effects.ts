@@ -17,11 +17,9 @@ export interface ChangeEffects {
    * "down shop-1+shop-2".
    */
   readonly actions: readonly string[];
-  /** `added` and `removed` hold instance names. */
   readonly addedInstances: readonly string[];
   readonly removedInstances: readonly string[];
   readonly serviceChanges: readonly string[];
-  /** The deleted volumes. */
   readonly deletedVolumes: readonly string[];
   /** The options changed online on remaining members, such as "shop-0 max_connections". */
   readonly onlineOptions: readonly string[];
@@ -47,27 +45,18 @@ export async function planAndApplyChange(
   cluster: ConvergingClusterSimulation,
   { before, after }: { readonly before: MySQLClusterSpec; readonly after: MySQLClusterSpec },
   planner: ChangePlanner = computeChangePlan,
-): Promise<{
-  readonly steps: readonly ChangePlanStep[];
-  readonly planned: ChangeEffects;
-  readonly observed: ChangeEffects;
-}> {
+) {
   const { primary } = cluster.cluster().status ?? {};
   const specs = { before: applyClusterDefaults(before), after: applyClusterDefaults(after) };
   const engine = (spec: DefaultedCluster["spec"]): string =>
     resolveComponentImage("engine", spec, SAMPLE_CONTROLLER_SETTINGS.images);
-  const steps = planner({
-    ...buildUpdatePlanInput("shop", specs, engine, KUBERNETES_MINOR_VERSION),
-    primary,
-  });
+  const input = buildUpdatePlanInput("shop", specs, engine, KUBERNETES_MINOR_VERSION);
+  const steps = planner({ ...input, primary });
   const start = snapshot(cluster);
   await cluster.applyAndSettle(after);
   const observed = computeObservedEffects(start, snapshot(cluster), steps);
-  return {
-    steps,
-    planned: computePlannedEffects(steps, { observed, outdatedAgents: start.outdatedAgents }),
-    observed,
-  };
+  const planned = computePlannedEffects(steps, { observed, outdatedAgents: start.outdatedAgents });
+  return { steps, planned, observed };
 }
 
 interface Snapshot {
@@ -123,7 +112,7 @@ function computeObservedEffects(
       .flatMap((call) => /^delete PersistentVolumeClaim retail\/(.*)$/.exec(call)?.[1] ?? [])
       .sort(),
     expandedVolumes: calls.flatMap((call) => /^grow (.*)$/.exec(call)?.[1] ?? []).sort(),
-    resizedInstances: resizesIn(calls),
+    resizedInstances: calls.flatMap((call) => /^resize Pod retail\/(.*)-0$/.exec(call)?.[1] ?? []).sort(),
     onlineOptions: told.flatMap(({ options }) => options).sort(),
     intentFields: [...new Set(told.flatMap(({ fields }) => fields))].sort(),
     recreatedPods: stays.filter((pod) => from.pods.get(pod) !== to.pods.get(pod)).sort(),
@@ -151,9 +140,6 @@ function diffIntents(pod: string, from: Snapshot, to: Snapshot): { options: stri
     { options: changed.map((name) => `${instance} ${name}`), fields: [...parts.filter(differs), ...delays] },
   ];
 }
-
-const resizesIn = (calls: readonly string[]): string[] =>
-  calls.flatMap((call) => /^resize Pod retail\/(.*)-0$/.exec(call)?.[1] ?? []).sort();
 
 /** Extracts the actions from the recorded calls. Instances that stop together count as one action. */
 function extractActions(calls: readonly string[], steps: readonly ChangePlanStep[]): string[] {
@@ -196,20 +182,15 @@ interface EffectFacts {
   readonly outdatedAgents: ReadonlySet<string>;
 }
 
-function computePlannedEffects(
-  steps: readonly ChangePlanStep[],
-  { observed, outdatedAgents }: EffectFacts,
-): ChangeEffects {
+function computePlannedEffects(steps: readonly ChangePlanStep[], facts: EffectFacts): ChangeEffects {
   const waits = steps.findIndex((step) => step.action === "wait");
   const now = waits < 0 ? steps : steps.slice(0, waits);
-  const members = (kind: "add" | "remove") =>
+  const members = (kind: "add" | "remove" | "resize") =>
     now.flatMap((step) => (step.action === kind ? step.members.map(({ name }) => name) : [])).sort();
   return {
     actions: [
-      ...now.flatMap((step) => listStepActions(step, observed.actions)),
-      ...now.flatMap((step) =>
-        step.action === "renew" ? listAgentUpdates(step, { steps: now, observed, outdatedAgents }) : [],
-      ),
+      ...now.flatMap((step) => listStepActions(step, facts.observed.actions)),
+      ...now.flatMap((step) => (step.action === "renew" ? listAgentUpdates(step, now, facts) : [])),
     ],
     addedInstances: members("add"),
     removedInstances: members("remove"),
@@ -225,9 +206,7 @@ function computePlannedEffects(
       })
       .map(({ name }) => resourceNames.dataVolume(name))
       .sort(),
-    resizedInstances: now
-      .flatMap((step) => (step.action === "resize" ? step.members.map(({ name }) => name) : []))
-      .sort(),
+    resizedInstances: members("resize"),
     onlineOptions: now
       .flatMap((step) =>
         step.action === "online" ? step.members.map((name) => `${name} ${step.option}`) : [],
@@ -261,7 +240,8 @@ function mapToIntentField(field: string): string[] {
 /** Only outdated agents are updated, and none while manual restarts are pending. */
 function listAgentUpdates(
   step: Extract<ChangePlanStep, { readonly action: "renew" }>,
-  { steps, observed, outdatedAgents }: EffectFacts & { readonly steps: readonly ChangePlanStep[] },
+  steps: readonly ChangePlanStep[],
+  { observed, outdatedAgents }: EffectFacts,
 ): string[] {
   if (steps.some((one) => one.action === "restart" && one.isOnDelete)) return [];
   const actions = step.steps

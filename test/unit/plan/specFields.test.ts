@@ -81,11 +81,11 @@ const listAdmissionErrors = (after: MySQLClusterSpec, before: MySQLClusterSpec):
 test.each(sampleVariants(SPEC_FIELD_CASES, 3))(
   "setting, changing and removing $name gives the same state as a new cluster",
   { timeout: 60_000 },
-  async ({ base = {}, firstSpec, secondSpec, onlyChecksRevert }) => {
+  async ({ base = {}, first, second, onlyChecksRevert }) => {
     const cluster = new ConvergingClusterSimulation([0]);
     await cluster.createAndSettle(base);
     let before = base;
-    for (const spec of [{ ...base, ...firstSpec }, { ...base, ...secondSpec }, base]) {
+    for (const spec of [{ ...base, ...first }, { ...base, ...second }, base]) {
       expect(listAdmissionErrors(spec, before)).toEqual([]);
       await cluster.applyAndSettle(spec);
       if (onlyChecksRevert !== true || spec === base)
@@ -120,13 +120,9 @@ test("every supported spec field has a test case or is listed as tested elsewher
     leaf === entry || leaf.startsWith(`${entry}.`) || leaf.startsWith(`${entry}[]`);
   // Admission rejects logs.resources, which is not supported.
   const left = ["logs.resources", ...FIELDS_TESTED_ELSEWHERE];
+  const specs = SPEC_FIELD_CASES.flatMap(({ first, second }) => [first, second]);
   const missing = all
     .filter((leaf) => !left.some((entry) => isBelow(leaf, entry)))
-    .filter(
-      (leaf) =>
-        !SPEC_FIELD_CASES.some(({ firstSpec, secondSpec }) =>
-          [firstSpec, secondSpec].some((spec) => has(spec, leaf.split("."))),
-        ),
-    );
+    .filter((leaf) => !specs.some((spec) => has(spec, leaf.split("."))));
   expect(missing).toEqual([]);
 });

@@ -3,10 +3,10 @@ import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 
 export interface SpecFieldCase {
   readonly name: string;
-  /** The spec that `one` and `other` are merged into. */
+  /** The spec that `first` and `second` are merged into. */
   readonly base?: MySQLClusterSpec;
-  readonly firstSpec: MySQLClusterSpec;
-  readonly secondSpec: MySQLClusterSpec;
+  readonly first: MySQLClusterSpec;
+  readonly second: MySQLClusterSpec;
   /** A cluster created in this state has nothing to compare, so only the return to `base` is checked. */
   readonly onlyChecksRevert?: true;
 }
@@ -84,42 +84,36 @@ const buildCase = (
   name: string,
   make: (n: number) => MySQLClusterSpec,
   base?: MySQLClusterSpec,
-): SpecFieldCase => ({ name, firstSpec: make(1), secondSpec: make(2), ...(base && { base }) });
+): SpecFieldCase => ({ name, first: make(1), second: make(2), ...(base && { base }) });
 
 const pool = { name: "reports" };
 const store = (n: number) => ({ name: "s3", secretName: `keys${n}` });
 
 export const SPEC_FIELD_CASES: readonly SpecFieldCase[] = [
-  { name: "instances", firstSpec: { instances: 5 }, secondSpec: { instances: 1 } },
-  { name: "skipOrdinals", firstSpec: { skipOrdinals: [1] }, secondSpec: { skipOrdinals: [0, 2] } },
-  { name: "version", firstSpec: { version: "9.7.4" }, secondSpec: { version: "9.7" } },
+  { name: "instances", first: { instances: 5 }, second: { instances: 1 } },
+  { name: "skipOrdinals", first: { skipOrdinals: [1] }, second: { skipOrdinals: [0, 2] } },
+  { name: "version", first: { version: "9.7.4" }, second: { version: "9.7" } },
   buildCase("image", (n) => ({ image: `mirror/mysql:9.7.${n}` })),
-  {
-    name: "imagePullPolicy",
-    firstSpec: { imagePullPolicy: "Always" },
-    secondSpec: { imagePullPolicy: "Never" },
-  },
+  { name: "imagePullPolicy", first: { imagePullPolicy: "Always" }, second: { imagePullPolicy: "Never" } },
   buildCase("imagePullSecrets", (n) => ({ imagePullSecrets: [{ name: `registry${n}` }] })),
   buildCase("resources", (n) => ({ resources: resources(n) })),
   {
     name: "storage.scaleIn",
-    firstSpec: { storage: { scaleIn: "delete" } },
-    secondSpec: { storage: { scaleIn: "retain" } },
+    first: { storage: { scaleIn: "delete" } },
+    second: { storage: { scaleIn: "retain" } },
   },
   buildCase("storage.extra", (n) => ({
     storage: { extra: [{ name: "logs", size: "20Gi", storageClass: "cheap", mountPath: `/logs${n}` }] },
   })),
   {
     name: "config",
-    firstSpec: { config: { max_connections: 300, wait_timeout: 60, innodb_page_cleaners: 2, loose_x: 1 } },
-    secondSpec: { config: { max_connections: 400, sql_mode: "ANSI", innodb_page_cleaners: 4 } },
+    first: { config: { max_connections: 300, wait_timeout: 60, innodb_page_cleaners: 2, loose_x: 1 } },
+    second: { config: { max_connections: 400, sql_mode: "ANSI", innodb_page_cleaners: 4 } },
   },
   {
     name: "failover",
-    firstSpec: {
-      failover: { heartbeat: "200ms", electionTimeout: "2s", auto: false, onDivergence: "rebuild" },
-    },
-    secondSpec: {
+    first: { failover: { heartbeat: "200ms", electionTimeout: "2s", auto: false, onDivergence: "rebuild" } },
+    second: {
       failover: {
         heartbeat: "100ms",
         electionTimeout: "3s",
@@ -132,38 +126,34 @@ export const SPEC_FIELD_CASES: readonly SpecFieldCase[] = [
   },
   {
     name: "failover.durability",
-    firstSpec: { failover: { durability: "disk" } },
-    secondSpec: { failover: { durability: "process" } },
+    first: { failover: { durability: "disk" } },
+    second: { failover: { durability: "process" } },
   },
-  {
-    name: "topology",
-    firstSpec: { topology: "async" },
-    secondSpec: { topology: "async", failover: { wait: "5m" } },
-  },
+  { name: "topology", first: { topology: "async" }, second: { topology: "async", failover: { wait: "5m" } } },
   {
     name: "group.consistency",
     base: { topology: "group" },
-    firstSpec: { group: { consistency: "after" } },
-    secondSpec: { group: { consistency: "before" } },
+    first: { group: { consistency: "after" } },
+    second: { group: { consistency: "before" } },
   },
   {
     name: "group.multiPrimary",
     base: { topology: "group" },
-    firstSpec: { group: { multiPrimary: true } },
-    secondSpec: { group: { multiPrimary: true, writers: "all" } },
+    first: { group: { multiPrimary: true } },
+    second: { group: { multiPrimary: true, writers: "all" } },
   },
   buildCase("services.primary", (n) => ({ services: { primary: service(n) } })),
   buildCase("services.instances", (n) => ({ services: { instances: withoutPort(service(n)) } })),
   {
     name: "services.instances.enabled",
-    firstSpec: { services: { instances: { enabled: true } } },
-    secondSpec: { services: { instances: { enabled: false } } },
+    first: { services: { instances: { enabled: true } } },
+    second: { services: { instances: { enabled: false } } },
   },
   buildCase("services.binlog", (n) => ({ services: { binlog: { ...service(n), instances: n } } })),
   {
     name: "services.binlog.enabled",
-    firstSpec: { services: { binlog: { enabled: true } } },
-    secondSpec: { services: { binlog: { enabled: false } } },
+    first: { services: { binlog: { enabled: true } } },
+    second: { services: { binlog: { enabled: false } } },
   },
   buildCase("services.replicas", (n) => ({
     services: { replicas: { ...service(n), maxLag: `${n}s`, usePrimary: n === 1 ? "always" : "never" } },
@@ -195,7 +185,7 @@ export const SPEC_FIELD_CASES: readonly SpecFieldCase[] = [
   ),
   {
     name: "update",
-    firstSpec: {
+    first: {
       update: {
         strategy: "onDelete",
         agent: "now",
@@ -205,7 +195,7 @@ export const SPEC_FIELD_CASES: readonly SpecFieldCase[] = [
         primary: "manual",
       },
     },
-    secondSpec: { update: { strategy: "rolling", agent: "now", settle: "1h", preflight: "autoscaler" } },
+    second: { update: { strategy: "rolling", agent: "now", settle: "1h", preflight: "autoscaler" } },
   },
   buildCase("maintenance", (n) => ({
     maintenance: {
@@ -217,7 +207,7 @@ export const SPEC_FIELD_CASES: readonly SpecFieldCase[] = [
   })),
   {
     name: "tls",
-    firstSpec: {
+    first: {
       tls: {
         required: true,
         sans: ["db.example.com"],
@@ -226,9 +216,9 @@ export const SPEC_FIELD_CASES: readonly SpecFieldCase[] = [
         minVersion: "1.3",
       },
     },
-    secondSpec: { tls: { sans: ["db2.example.com"], minVersion: "1.2" } },
+    second: { tls: { sans: ["db2.example.com"], minVersion: "1.2" } },
   },
-  { name: "rootAccess", firstSpec: { rootAccess: "remote" }, secondSpec: { rootAccess: "local" } },
+  { name: "rootAccess", first: { rootAccess: "remote" }, second: { rootAccess: "local" } },
   buildCase("passwords", (n) => ({
     passwords: {
       length: 20 + n,
@@ -399,14 +389,14 @@ export const SPEC_FIELD_CASES: readonly SpecFieldCase[] = [
   buildCase("overrides", (n) => ({
     overrides: [{ ordinals: [1], weight: 60 * n - 50, resources: resources(n), pod: pod(n) }],
   })),
-  { name: "readOnly", firstSpec: { readOnly: true }, secondSpec: { readOnly: false } },
-  { name: "stopped", onlyChecksRevert: true, firstSpec: { stopped: true }, secondSpec: { stopped: false } },
-  { name: "paused", onlyChecksRevert: true, firstSpec: { paused: true }, secondSpec: { paused: false } },
+  { name: "readOnly", first: { readOnly: true }, second: { readOnly: false } },
+  { name: "stopped", onlyChecksRevert: true, first: { stopped: true }, second: { stopped: false } },
+  { name: "paused", onlyChecksRevert: true, first: { paused: true }, second: { paused: false } },
   {
     name: "deletion",
     base: { backup: { stores: [{ name: "disk", pvc: { claimName: "claim" } }] } },
-    firstSpec: { deletion: { protect: true, volumes: "delete", finalBackup: true } },
-    secondSpec: { deletion: { protect: false, volumes: "delete" } },
+    first: { deletion: { protect: true, volumes: "delete", finalBackup: true } },
+    second: { deletion: { protect: false, volumes: "delete" } },
   },
   buildCase("allowedNamespaces", (n) => ({ allowedNamespaces: [`n${n}`], trustedNamespaces: [`t${n}`] })),
   buildCase("inheritedMetadata", (n) => ({
@@ -419,18 +409,8 @@ export const SPEC_FIELD_CASES: readonly SpecFieldCase[] = [
  * issuer, a Secret, a backup or a filling disk.
  */
 export const FIELDS_TESTED_ELSEWHERE: readonly string[] = [
-  ...[
-    "storage.size",
-    "storage.storageClass",
-    "storage.accessModes",
-    "storage.autoGrow",
-    "storage.dataSource",
-    "storage.emptyDir",
-    "overrides[].storage",
-    "witness.storage",
-    "encryption",
-    "bootstrap",
-    "replicaOf",
-  ],
+  ...["storage.size", "storage.storageClass", "storage.accessModes", "storage.autoGrow"],
+  ...["storage.dataSource", "storage.emptyDir", "overrides[].storage", "witness.storage"],
+  ...["encryption", "bootstrap", "replicaOf"],
   ...["tls.issuer", "tls.secretName", "configFrom", "serverIdBase", "imageCatalog", "imageCatalogScope"],
 ];

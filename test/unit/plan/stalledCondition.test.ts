@@ -24,17 +24,11 @@ const pod = { uid: "u", ip: "10.0.0.1", node: "node1", phase: "Running", termina
 
 const instance = (ordinal: number, status: Partial<MemberStatus> = {}): ObservedInstance => {
   const name = `shop-${ordinal}`;
-  return {
-    name,
-    isInSpec: true,
-    kind: "voter",
-    group: "",
-    pod,
-    member: buildSampleMemberStatus(name, status),
-  };
+  const member = buildSampleMemberStatus(name, status);
+  return { name, isInSpec: true, kind: "voter", group: "", pod, member };
 };
 const primary = instance(0, { role: "primary" });
-const withoutAgentStatus = ({ member: _, ...rest }: ObservedInstance): ObservedInstance => rest;
+const { member: _member, ...withoutStatus } = instance(1);
 
 /** Returns the Stalled message after the cluster has been in this state for `seconds`. */
 function getStalledMessage(observed: Partial<ObservedClusterState>, seconds: number): string {
@@ -46,10 +40,8 @@ function getStalledMessage(observed: Partial<ObservedClusterState>, seconds: num
     settings: SAMPLE_CONTROLLER_SETTINGS,
   };
   const all = { tls, options: {}, ...observed };
-  const [begin, end] = [
-    Date.parse("2026-11-21T12:00:00Z"),
-    Date.parse("2026-11-21T12:00:00Z") + seconds * 1_000,
-  ];
+  const begin = Date.parse("2026-11-21T12:00:00Z");
+  const end = begin + seconds * 1_000;
   const before = computeTestClusterStatus(cluster, { ...input, observed: all, now: new Date(begin) });
   const after = computeTestClusterStatus(
     { ...cluster, status: before },
@@ -76,11 +68,11 @@ describe("the Stalled condition reports a member", () => {
   const held =
     "is waiting for a lock on table shop.orders held by connection 36 (user app); to unblock it, run CALL porpoise.kill_connection(36) as root on that replica";
   test.each<[string, ObservedInstance, string]>([
-    ["has no pod", { ...withoutAgentStatus(instance(1)), pod: undefined }, "pod does not exist yet"],
+    ["has no pod", { ...withoutStatus, pod: undefined }, "pod does not exist yet"],
     [
       "cannot get a pod because of a quota",
       {
-        ...withoutAgentStatus(instance(1)),
+        ...withoutStatus,
         pod: undefined,
         podRejection: { reason: "QuotaExceeded", message: "exceeded quota" },
       },
@@ -89,20 +81,20 @@ describe("the Stalled condition reports a member", () => {
     [
       "has a container that does not start",
       {
-        ...withoutAgentStatus(instance(1)),
+        ...withoutStatus,
         pod: { ...pod, problem: { reason: "CreateContainerError", message: "no such file" } },
       },
       "pod: no such file",
     ],
     [
       "has a pod stuck in termination",
-      { ...withoutAgentStatus(instance(1)), pod: { ...pod, terminating: true } },
+      { ...withoutStatus, pod: { ...pod, terminating: true } },
       "pod is terminating",
     ],
-    ["has an unresponsive agent", withoutAgentStatus(instance(1)), "agent is not responding"],
+    ["has an unresponsive agent", withoutStatus, "agent is not responding"],
     [
       "is being restored from a backup",
-      { ...withoutAgentStatus(instance(1)), pod: undefined, populatingFrom: "nightly" },
+      { ...withoutStatus, pod: undefined, populatingFrom: "nightly" },
       "populating the volume from MySQLBackup nightly",
     ],
     ["is blocked by a lock", instance(1, { ...REPLICA, lagsFor: held }), `shop-1 ${held}`],
@@ -146,7 +138,6 @@ describe("the Stalled condition reports a primary", () => {
     draining: "applying its relay log",
     arming: "enabling semi-synchronous",
     gathering: "replica to connect",
-
     barrier: "to acknowledge its first",
     leasing: "a majority to confirm",
     opening: "opening for writes",
@@ -166,25 +157,14 @@ describe("the Stalled condition reports a primary", () => {
     catchingUp: "to catch up",
     raising: "to raise the number",
     holding: "to receive all",
-
     spreading: "to persist the new membership",
     silencing: "to stop acknowledging",
     lowering: "to lower the number",
   } satisfies Record<ConfigurationChange["stage"], string>;
   test.each(Object.entries(STAGES))("that is adding a voter, in the %s stage", (stage, what) => {
-    const waitsFor = describeConfigChangeWait({
-      kind: "add",
-      member: "shop-2.1",
-      stage,
-      stageStartedAt: 0,
-    } as ConfigurationChange);
-    const membership = {
-      kind: "add",
-      member: "shop-2.1",
-      stage,
-      since: "2026-11-21T12:00:00Z",
-      waitsFor,
-    } as const;
+    const change = { kind: "add", member: "shop-2.1", stage } as const;
+    const waitsFor = describeConfigChangeWait({ ...change, stageStartedAt: 0 } as ConfigurationChange);
+    const membership = { ...change, since: "2026-11-21T12:00:00Z", waitsFor };
     const configuration = { term: 1, version: 1, voters: ["shop-0.1", "shop-1.1"], witnesses: [], k: 1 };
     const one = instance(0, { role: "primary", membership, configuration });
     expectStalledMessage({ instances: [one, instance(1), instance(2)] }, what);

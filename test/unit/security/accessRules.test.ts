@@ -58,11 +58,8 @@ async function grantNeeded(kind: string, spec: object, target: object = {}): Pro
         namespace === "east" ? { metadata: { name, namespace }, spec: { ...target, ...lists } } : null,
       list: async () => [],
     });
-    const problems = await ADMISSION_RULES_BY_KIND[kind as keyof typeof ADMISSION_RULES_BY_KIND].review(
-      object,
-      undefined,
-      reader,
-    );
+    const rules = ADMISSION_RULES_BY_KIND[kind as keyof typeof ADMISSION_RULES_BY_KIND];
+    const problems = await rules.review(object, undefined, reader);
     if (!/(allowed|trusted)Namespaces/.test(formatAdmissionDenial(problems) ?? "")) return grant;
   }
   return undefined;
@@ -142,10 +139,7 @@ describe("operations", () => {
 
 test("an action without a rule is denied even to a trusted namespace", () => {
   const target = { metadata: { name: "shop", namespace: "east" }, spec: { trustedNamespaces: ["*"] } };
-  const denial = findAccessDenial(
-    { metadata: { namespace: "west" } },
-    "operation:new" as CrossNamespaceAction,
-    target,
-  );
+  const guest = { metadata: { namespace: "west" } };
+  const denial = findAccessDenial(guest, "operation:new" as CrossNamespaceAction, target);
   expect(denial?.reason).toBe("NoRule");
 });

@@ -36,11 +36,7 @@ const allowed = (rules: readonly RbacRule[]): readonly string[] =>
   );
 const granted = new Set(allowed(config.pepr.rbac));
 
-const declares = (
-  permissions: readonly RbacPermission[],
-  verb: RbacVerb,
-  { apiVersion, kind }: Kind,
-): boolean =>
+const declares = (permissions: readonly RbacPermission[], verb: RbacVerb, { apiVersion, kind }: Kind) =>
   permissions.some(
     (permission) =>
       (permission.subresource ?? permission.names) === undefined &&

@@ -67,10 +67,8 @@ beforeAll(async () => {
   };
   const own = { cert: controller.certificate, key: controller.key, ca: authority.certificate };
   const certificates = { current: () => own, onChange: () => undefined };
-  const app = createAgentApiApp(
-    api,
-    createAgentIdentityCheck(() => [host]),
-  );
+  const checkIdentity = createAgentIdentityCheck(() => [host]);
+  const app = createAgentApiApp(api, checkIdentity);
   server = await listenWithMutualTls(app, certificates as never, { host: "127.0.0.1", port: 0 });
 });
 afterAll(() => server.close());

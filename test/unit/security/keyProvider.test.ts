@@ -126,11 +126,8 @@ test("moving the keyring's key to a file restarts the instances, but not the wit
 test("asks the Vault Agent Injector for no sidecar in a Job, and for nothing in a trial pod", () => {
   const { instance, archiver, backup } = buildPods(FILES);
   const initOnly = "vault.hashicorp.com/agent-pre-populate-only";
-  expect([instance, archiver, backup].map(({ metadata }) => metadata?.annotations?.[initOnly])).toEqual([
-    undefined,
-    undefined,
-    "true",
-  ]);
+  const values = [instance, archiver, backup].map(({ metadata }) => metadata?.annotations?.[initOnly]);
+  expect(values).toEqual([undefined, undefined, "true"]);
   const pod = instance as never;
   expect(buildTrialPod({ current: pod, next: pod }).metadata.annotations).not.toHaveProperty([INJECT]);
 });
@@ -143,13 +140,14 @@ test("lets the archiver report its state with the provider's ServiceAccount", ()
 
 const running = (name: string) => ({ name, started: true, state: { running: {} } });
 
-test.each<
-  [
-    string,
-    { spec?: MySQLClusterSpec; podAgeSeconds?: number; isMounted?: true; initStatuses?: object[] },
-    string | undefined,
-  ]
->([
+type PodState = {
+  spec?: MySQLClusterSpec;
+  podAgeSeconds?: number;
+  isMounted?: true;
+  initStatuses?: object[];
+};
+
+test.each<[string, PodState, string | undefined]>([
   ["a volume", {}, "waiting for its volumes"],
   [
     "an init container",
@@ -170,11 +168,8 @@ test.each<
     { type: "PodReadyToStartContainers", status: isMounted ? "True" : "False" },
   ];
   const status = { phase: "Pending", conditions, initContainerStatuses: initStatuses };
-  const pod = {
-    spec: buildPods(spec).instance.spec,
-    metadata: { name: "shop-0-0" },
-    status,
-  } as unknown as Pod;
+  const metadata = { name: "shop-0-0" };
+  const pod = { spec: buildPods(spec).instance.spec, metadata, status } as unknown as Pod;
   expect(findKeyProviderWait(pod, new Date(1_000 * podAgeSeconds))?.message).toEqual(
     expected && expect.stringContaining(expected),
   );

@@ -37,13 +37,9 @@ const SPEC = {
 } satisfies MySQLClusterSpec;
 const settings = { ...SAMPLE_CONTROLLER_SETTINGS, setsSelinuxLevel: true };
 
-function expectClusterSettings(
-  pod: V1PodSpec | undefined,
-  pool: string,
-  nodeSelector: object = { pool },
-): void {
+function expectClusterSettings(pod: V1PodSpec | undefined, pool: string, selector: object = { pool }): void {
   expect(pod?.imagePullSecrets).toEqual(SPEC.imagePullSecrets);
-  expect(pod?.nodeSelector).toEqual({ "kubernetes.io/os": "linux", ...nodeSelector });
+  expect(pod?.nodeSelector).toEqual({ "kubernetes.io/os": "linux", ...selector });
   expect(pod?.tolerations).toContainEqual({ key: pool, operator: "Exists" });
   expect(pod?.securityContext).toMatchObject({ runAsUser: 1_234, runAsNonRoot: true });
 }
@@ -96,20 +92,10 @@ describe("long-running pods", () => {
     }));
 
   test("no other file builds a pod template, apart from that of the Jobs", () => {
-    const search = [
-      "grep",
-      "-l",
-      "--untracked",
-      "buildPodTemplate({",
-      "--",
-      ".",
-      ":!*.test.ts",
-      ":!*/pods/pod.ts",
-    ];
-    const found = execFileSync("git", search, {
-      cwd: join(__dirname, "../../../capabilities"),
-      encoding: "utf8",
-    });
+    const paths = [".", ":!*.test.ts", ":!*/pods/pod.ts"];
+    const search = ["grep", "-l", "--untracked", "buildPodTemplate({", "--", ...paths];
+    const cwd = join(__dirname, "../../../capabilities");
+    const found = execFileSync("git", search, { cwd, encoding: "utf8" });
     expect(found.trim().split("\n").sort()).toEqual(
       [...Object.keys(templates), "backup/jobs/jobs.ts"].sort(),
     );
@@ -189,10 +175,8 @@ describe("Jobs", () => {
   });
 
   test("an in-place restore has the settings of its member", async () => {
-    const harness = await createCluster({
-      ...SPEC,
-      overrides: [{ ordinals: [0, 1, 2], pod: placeOn("own") }],
-    });
+    const overrides = [{ ordinals: [0, 1, 2], pod: placeOn("own") }];
+    const harness = await createCluster({ ...SPEC, overrides });
     await startRestore(harness);
     expectClusterSettings(findPod(harness, "restore"), "own");
   });
@@ -240,15 +224,8 @@ describe("the SELinux level", () => {
     const cluster = buildSampleCluster(spec, { namespace });
     const member = listDeclaredMembers(cluster)[0];
     const owner = { apiVersion: "v1", kind: "Owner", name: "owner", uid: "1" };
-    const job = {
-      name: "job",
-      namespace,
-      labels: {},
-      config: {},
-      owner,
-      deadlineSeconds: 1,
-      store: { location: {} },
-    };
+    const store = { location: {} };
+    const job = { name: "job", namespace, labels: {}, config: {}, owner, deadlineSeconds: 1, store };
     return [
       buildMemberPodTemplate({ cluster, member, options: {}, settings: actual }),
       ...[cluster, undefined].map(
@@ -271,11 +248,8 @@ describe("the SELinux level", () => {
     "of spec.pod.%s also applies to a Job with its own security context",
     (field) => {
       const backup = { job: { pod: { securityContext: { runAsUser: 1_234 } } } };
-      expect(listOptions({ pod: { [field]: { seLinuxOptions: OWN } }, backup }, "")).toEqual([
-        OWN,
-        OWN,
-        DERIVED,
-      ]);
+      const pod = { [field]: { seLinuxOptions: OWN } };
+      expect(listOptions({ pod, backup }, "")).toEqual([OWN, OWN, DERIVED]);
     },
   );
 

@@ -116,18 +116,8 @@ export class SandboxEnvironment implements Environment {
     const { instances } = await this.observe();
     const pid = instances.find(({ name }) => name === instance)?.member?.pid?.mysqld;
     if (pid === undefined) throw new Error(`${instance} reports no mysqld process`);
-    await kubectl([
-      "-n",
-      this.ref.namespace,
-      "exec",
-      `${instance}-0`,
-      "-c",
-      "mysql",
-      "--",
-      "sh",
-      "-c",
-      `kill -9 ${pid}`,
-    ]);
+    const command = ["sh", "-c", `kill -9 ${pid}`];
+    await kubectl(["-n", this.ref.namespace, "exec", `${instance}-0`, "-c", "mysql", "--", ...command]);
     this.lastState = "";
   }
 
@@ -184,11 +174,8 @@ export class SandboxEnvironment implements Environment {
 }
 
 function classify(observation: Observation): keyof typeof QUIET_MS {
-  const {
-    cluster: { metadata, spec, status },
-    instances,
-    operations,
-  } = observation;
+  const { cluster, instances, operations } = observation;
+  const { metadata, spec, status } = cluster;
   if (isConverged(observation)) return "converged";
   if (spec.paused === true || (isStopped(observation) && status?.phase === "Stopped")) return "held";
   if (status?.observedGeneration !== metadata.generation) return "other";
