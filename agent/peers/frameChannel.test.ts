@@ -9,7 +9,6 @@ import { sleep } from "../../test/kit/waits";
 import { createAgentApiApp, type AgentApi } from "../http/apps";
 import { createAgentIdentityCheck, listenWithMutualTls } from "../http/servers";
 import { silentLog } from "../runtime/log";
-import type { PeerMessageSender } from "../topology/topology";
 import { createAddressCache, createPeerNetwork, watchCertificates, type CertificateSource } from ".";
 import { serialisePeerFrame, MAX_PEER_MESSAGE_BYTES, readPeerFrames, type PeerFrame } from "./frames";
 import { CALLER_INSTANCE_HEADER, FRAME_CHANNEL_PROTOCOL } from "./frameChannel";
@@ -58,16 +57,8 @@ async function startAgent(
   { hasWires = true, certificates = agents } = {},
 ) {
   const addresses = createAddressCache(() => Promise.resolve("127.0.0.1"));
-  const options = {
-    ownInstance,
-    certificates,
-    addresses,
-    port,
-    timeoutMs: 1_500,
-    log: silentLog,
-    keepAliveIntervalMs: 0,
-  };
-  const peers = createPeerNetwork({ ...options, getHost: () => HOST });
+  const options = { ownInstance, certificates, addresses, port, log: silentLog, getHost: () => HOST };
+  const peers = createPeerNetwork({ ...options, timeoutMs: 1_500, keepAliveIntervalMs: 0 });
   const other = ownInstance === "shop-0" ? "shop-1" : "shop-0";
   const received: { transport: Transport; ask?: number; reply?: number }[] = [];
   const onMessage = (transport: Transport, body: unknown) => {
@@ -76,10 +67,7 @@ async function startAgent(
     if (ask !== undefined) peers.sendByName(other, { reply: ask });
     return undefined;
   };
-  if (hasWires)
-    peers.listen((body, { address }: PeerMessageSender) =>
-      onMessage(address === "" ? "answer" : "wire", body),
-    );
+  if (hasWires) peers.listen((body, { address }) => onMessage(address === "" ? "answer" : "wire", body));
   const api = {
     membersPort: () => undefined,
     handlePeerMessage: (body: unknown) => onMessage("request", body),

@@ -52,46 +52,22 @@ test("the restore marker applies only until the member first joins a cluster", a
   expect((await openAgentStateStore(state, "shop-0")).isRestored).toBe(false);
 });
 
-const damaged: { name: string; change: (text: string) => string; expectedMessage: RegExp }[] = [
-  { name: "empty file", change: () => "", expectedMessage: /not JSON/ },
-  { name: "half a file", change: (text) => text.slice(0, 80), expectedMessage: /not JSON/ },
-  {
-    name: "a later format",
-    change: (text) => text.replace('"format": 1', '"format": 2'),
-    expectedMessage: /format 2/,
-  },
-  {
-    name: "no term",
-    change: (text) => text.replace('"term"', '"trem"'),
-    expectedMessage: /"term", expected a non-negative integer/,
-  },
-  {
-    name: "a negative term",
-    change: (text) => text.replace('"term": 0', '"term": -1'),
-    expectedMessage: /-1 in "term"/,
-  },
-  {
-    name: "no member id",
-    change: (text) => text.replace(/"memberId": "[^"]*"/, '"memberId": ""'),
-    expectedMessage: /memberId/,
-  },
-  {
-    name: "no GTID set",
-    change: (text) => text.replace('"quarantined": ""', '"quarantined": "x"'),
-    expectedMessage: /quarantined/,
-  },
-  { name: "a list", change: () => "[]", expectedMessage: /no object "state"/ },
-];
-test.each(damaged)(
-  "a corrupt state.json ($name) prevents startup and is left unchanged",
-  async ({ change, expectedMessage }) => {
-    await openAgentStateStore(directory, "shop-0");
-    const broken = change(await readFile(file(), "utf8"));
-    await writeFile(file(), broken);
-    await expect(openAgentStateStore(directory, "shop-0")).rejects.toThrow(expectedMessage);
-    expect(await readFile(file(), "utf8")).toBe(broken);
-  },
-);
+test.each<[string, (text: string) => string, RegExp]>([
+  ["empty file", () => "", /not JSON/],
+  ["half a file", (text) => text.slice(0, 80), /not JSON/],
+  ["a later format", (text) => text.replace('"format": 1', '"format": 2'), /format 2/],
+  ["no term", (text) => text.replace('"term"', '"trem"'), /"term", expected a non-negative integer/],
+  ["a negative term", (text) => text.replace('"term": 0', '"term": -1'), /-1 in "term"/],
+  ["no member id", (text) => text.replace(/"memberId": "[^"]*"/, '"memberId": ""'), /memberId/],
+  ["no GTID set", (text) => text.replace('"quarantined": ""', '"quarantined": "x"'), /quarantined/],
+  ["a list", () => "[]", /no object "state"/],
+])("a corrupt state.json (%s) prevents startup and is left unchanged", async (_name, change, message) => {
+  await openAgentStateStore(directory, "shop-0");
+  const broken = change(await readFile(file(), "utf8"));
+  await writeFile(file(), broken);
+  await expect(openAgentStateStore(directory, "shop-0")).rejects.toThrow(message);
+  expect(await readFile(file(), "utf8")).toBe(broken);
+});
 
 test("state.json from the first release is read and rewritten without loss", async () => {
   const text = await readFile(join(__dirname, "testdata/state-format1.json"), "utf8");
@@ -145,28 +121,19 @@ test.each([
 });
 
 test.each([
-  { name: "never started", host: INITIAL_HOST_BOOT_RECORD, unsafe: false },
-  {
-    name: "power loss while relaxed",
-    host: { bootId: "old", isDurabilityRelaxed: true, mayBeRunning: true },
-    unsafe: true,
-  },
-  {
-    name: "crash of the process only",
-    host: { bootId: "now", isDurabilityRelaxed: true, mayBeRunning: true },
-    unsafe: false,
-  },
-  {
-    name: "clean stop, then a reboot",
-    host: { bootId: "old", isDurabilityRelaxed: true, mayBeRunning: false },
-    unsafe: false,
-  },
+  { name: "never started", bootId: "", relaxed: false, running: false, unsafe: false },
+  { name: "power loss while relaxed", bootId: "old", relaxed: true, running: true, unsafe: true },
+  { name: "crash of the process only", bootId: "now", relaxed: true, running: true, unsafe: false },
+  { name: "clean stop, then a reboot", bootId: "old", relaxed: true, running: false, unsafe: false },
   {
     name: "power loss with flushing on every commit",
-    host: { bootId: "old", isDurabilityRelaxed: false, mayBeRunning: true },
+    bootId: "old",
+    relaxed: false,
+    running: true,
     unsafe: false,
   },
-])("data is unsafe only after a power loss while relaxed: $name", ({ host, unsafe }) => {
+])("data is unsafe only after a power loss while relaxed: $name", ({ bootId, relaxed, running, unsafe }) => {
+  const host = { bootId, isDurabilityRelaxed: relaxed, mayBeRunning: running };
   expect(mayHaveLostUnflushedData(host, { bootId: "now", isNewPod: false })).toBe(unsafe);
 });
 
@@ -174,10 +141,7 @@ test.each([
   { name: "an unclean stop while relaxed", relaxed: true, running: true, unsafe: true },
   { name: "a clean stop", relaxed: true, running: false, unsafe: false },
   { name: "an unclean stop with flushing on every commit", relaxed: false, running: true, unsafe: false },
-])(
-  "data in a new pod on the same machine is unsafe after $name: $unsafe",
-  ({ relaxed: isDurabilityRelaxed, running: mayBeRunning, unsafe }) => {
-    const host = { bootId: "now", isDurabilityRelaxed, mayBeRunning };
-    expect(mayHaveLostUnflushedData(host, { bootId: "now", isNewPod: true })).toBe(unsafe);
-  },
-);
+])("data in a new pod on the same machine is unsafe after $name: $unsafe", ({ relaxed, running, unsafe }) => {
+  const host = { bootId: "now", isDurabilityRelaxed: relaxed, mayBeRunning: running };
+  expect(mayHaveLostUnflushedData(host, { bootId: "now", isNewPod: true })).toBe(unsafe);
+});

@@ -8,12 +8,8 @@ function replay(...steps: readonly Step[]) {
   let before: LeadershipSnapshot = { id: "a", epoch: 2, leadership: "none", stage: "none", knownLeaders: [] };
   for (const [now, leadership, more] of steps) {
     const after = { id: "a", epoch: 2, leadership, stage: leadership, knownLeaders: [], ...more };
-    history = recordLeadershipTransition(history, {
-      before,
-      after,
-      now,
-      wallClockTime: new Date(now).toISOString(),
-    });
+    const wallClockTime = new Date(now).toISOString();
+    history = recordLeadershipTransition(history, { before, after, now, wallClockTime });
     before = after;
   }
   return history;
@@ -52,15 +48,15 @@ const configure = (...voters: string[]) => ({ term: 2, version: 1, voters, witne
 const configuration = configure("a", "b", "c");
 
 type Cause = LeadershipSnapshot["promotionCause"];
-const followLeader = (now: number, leader: string, epoch: number, isLeaderOpen: boolean): Step => [
+const follow = (now: number, leader: string, epoch: number, isLeaderOpen: boolean): Step => [
   now,
   "none",
   { knownLeaders: [leader], epoch, lastReplyAt: now, isLeaderOpen },
 ];
-const vote = (now: number, epoch: number, electionCause: Cause): Step => [
+const vote = (now: number, epoch: number, cause: Cause): Step => [
   now,
   "none",
-  { epoch, electionCause },
+  { epoch, electionCause: cause },
 ];
 const win = (now: number, epoch: number, promotionCause: Cause, more = { configuration }): Step[] => [
   [now - 100, "candidate", { epoch, electionCause: promotionCause }],
@@ -79,55 +75,46 @@ describe("an outage that takes several elections", () => {
     ],
     [
       "a crash whose successor never opens",
-      [vote(200, 3, "mysqld-died"), followLeader(5_000, "c", 3, false)],
+      [vote(200, 3, "mysqld-died"), follow(5_000, "c", 3, false)],
       "transfer",
       "mysqld-died",
     ],
     [
       "a lost node whose successor crashes",
-      [vote(900, 3, "leader-silent"), followLeader(5_000, "c", 3, false)],
+      [vote(900, 3, "leader-silent"), follow(5_000, "c", 3, false)],
       "mysqld-died",
       "leader-silent",
     ],
     [
       "a switchover whose target is lost",
-      [followLeader(150, "b", 2, false), vote(200, 3, "transfer"), followLeader(300, "c", 3, false)],
+      [follow(150, "b", 2, false), vote(200, 3, "transfer"), follow(300, "c", 3, false)],
       "leader-silent",
       "leader-silent",
     ],
   ])("is reported in full after %s", (...[, steps, lastCause, reason]) => {
-    const { lastFailover } = replay(followLeader(100, "b", 2, true), ...steps, ...win(6_100, 4, lastCause));
+    const { lastFailover } = replay(follow(100, "b", 2, true), ...steps, ...win(6_100, 4, lastCause));
     expect(lastFailover).toMatchObject({ from: "b", fromTerm: 2, reason, outageMs: 6_000 });
     expect(lastFailover?.outageIsMinimum).toBeUndefined();
   });
 
   test("is a minimum if the winner missed the first election", () => {
     const history = replay(
-      followLeader(100, "b", 2, true),
-      followLeader(900, "c", 3, false),
+      follow(100, "b", 2, true),
+      follow(900, "c", 3, false),
       ...win(3_100, 4, "leader-silent"),
     );
     expect(history.lastFailover).toMatchObject({ from: "b", outageMs: 3_000, outageIsMinimum: true });
   });
 
   test("ends when another leader opens", () => {
-    const steps = [
-      followLeader(100, "b", 2, true),
-      vote(200, 3, "stalled"),
-      followLeader(5_000, "c", 3, true),
-    ];
+    const steps = [follow(100, "b", 2, true), vote(200, 3, "stalled"), follow(5_000, "c", 3, true)];
     const { lastFailover } = replay(...steps, ...win(6_000, 4, "leader-silent"));
     expect(lastFailover).toMatchObject({ from: "c", reason: "leader-silent", outageMs: 1_000 });
   });
 
   test("can end with the same primary, after its mysqld has restarted", () => {
     const crash: Step = [100, "none", { isMysqldDown: true }];
-    const history = replay(
-      lead(500),
-      crash,
-      followLeader(6_000, "b", 3, false),
-      ...win(6_600, 4, "mysqld-died"),
-    );
+    const history = replay(lead(500), crash, follow(6_000, "b", 3, false), ...win(6_600, 4, "mysqld-died"));
     expect(history.lastFailover).toMatchObject({
       from: "a",
       to: "a",
@@ -137,7 +124,7 @@ describe("an outage that takes several elections", () => {
   });
 
   test("has no known start or previous primary if the winner never saw an open primary", () => {
-    const { lastFailover } = replay(followLeader(6_000, "b", 3, false), ...win(6_600, 4, "mysqld-died"));
+    const { lastFailover } = replay(follow(6_000, "b", 3, false), ...win(6_600, 4, "mysqld-died"));
     expect(lastFailover).toMatchObject({ from: undefined, reason: "mysqld-died", outageMs: undefined });
   });
 });

@@ -178,16 +178,12 @@ test("a restarted member joins the existing group", () => {
 });
 
 test("a member does not act on changing or outdated reports", () => {
-  const peerReports = [asReceived(out(B, 9), { changedAt: NOW - 100 }), asReceived(out(C, 9))];
-  const order = decideGroupAction({ ownReport: out(A, 9), peerReports, desired: DESIRED_STATE, now: NOW });
-  expect(getReason(order)).toBe("waiting for the state of the other members to stabilise");
-  // Outdated reports are ignored.
-  const old = peerReports.map((one) => ({ ...one, receivedAt: NOW - 60_000 }));
-  expect(
-    getReason(
-      decideGroupAction({ ownReport: out(A, 9), peerReports: old, desired: DESIRED_STATE, now: NOW }),
-    ),
-  ).toMatch(/^waiting for shop-1/);
+  const decideWith = (peerReports: ReceivedGroupReport[]): string =>
+    getReason(decideGroupAction({ ownReport: out(A, 9), peerReports, desired: DESIRED_STATE, now: NOW }));
+  const changing = [asReceived(out(B, 9), { changedAt: NOW - 100 }), asReceived(out(C, 9))];
+  expect(decideWith(changing)).toBe("waiting for the state of the other members to stabilise");
+  const outdated = changing.map((one) => ({ ...one, receivedAt: NOW - 60_000 }));
+  expect(decideWith(outdated)).toMatch(/^waiting for shop-1/);
 });
 
 test("the startup probe of a group member does not depend on the group", () => {

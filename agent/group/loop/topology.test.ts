@@ -104,6 +104,7 @@ const findLeader = (members: readonly FakeGroupMember[]): FakeGroupMember | unde
   members.find(({ topology, hasAgentExited }) => !hasAgentExited && topology.canCommit());
 const isHealthy = (members: readonly FakeGroupMember[]) => () =>
   findLeader(members) !== undefined && members.every(({ topology }) => topology.isReady());
+const isMultiPrimary = (member: FakeGroupMember): boolean => member.multiPrimarySettings !== undefined;
 
 /** Returns the primary and the two secondaries of a healthy group. */
 async function startHealthyGroup(): Promise<FakeGroupMember[]> {
@@ -208,11 +209,8 @@ test("restarting the agent leaves the group primary open in the same epoch", asy
 test("after a replication password rotation, the members rejoin one at a time and the group has a leader", async () => {
   const members = await startHealthyGroup();
   for (const member of members) member.isPasswordOutdated = true;
-  await waitUntil(
-    "all members have the new password",
-    () => members.every(({ isPasswordOutdated }) => !isPasswordOutdated),
-    LIMIT_MS,
-  );
+  const isRotated = (): boolean => members.every(({ isPasswordOutdated }) => !isPasswordOutdated);
+  await waitUntil("all members have the new password", isRotated, LIMIT_MS);
   await waitUntil("all members have rejoined", isHealthy(members), LIMIT_MS);
   expect(members.map(({ commands }) => commands)).toEqual([
     ["found", "join"],
@@ -228,11 +226,8 @@ test("after quorum loss recovery, returning members discard their data and join 
   for (const member of members) member.crash();
   for (const member of [second, third]) if (member) member.hasAgentExited = true;
   const { recovery } = first?.topology ?? {};
-  await waitUntil(
-    "shop-0 can be recovered",
-    () => recovery?.getSurvivorState().blocker === undefined,
-    LIMIT_MS,
-  );
+  const isRecoverable = (): boolean => recovery?.getSurvivorState().blocker === undefined;
+  await waitUntil("shop-0 can be recovered", isRecoverable, LIMIT_MS);
   const clusterId = NEXT;
   recovery?.becomeSoleMember(clusterId);
   await waitUntil("shop-0 is the leader", () => findLeader(members) === first, LIMIT_MS);
@@ -253,26 +248,17 @@ test("after an in-place restore, the old group never reopens and its members clo
   expect(first.topology.getSwapReadiness().blockedReason).toMatch(/has not closed to clients yet/);
   intent = { ...intent, initialised: true, stopped: true };
   await waitUntil("all members are closed", () => members.every(({ topology }) => topology.report().closed));
-  await waitUntil(
-    "shop-0 has stepped down",
-    () => first.topology.getSwapReadiness().blockedReason === undefined,
-  );
-  expect(members.map(({ topology }) => topology.getSwapReadiness().wasLastLeader)).toEqual([
-    true,
-    false,
-    false,
-  ]);
+  const getReadiness = ({ topology }: FakeGroupMember) => topology.getSwapReadiness();
+  await waitUntil("shop-0 has stepped down", () => getReadiness(first).blockedReason === undefined);
+  expect(members.map((one) => getReadiness(one).wasLastLeader)).toEqual([true, false, false]);
 
   first.topology.close();
   await waitUntil("the agent has exited", () => first.hasAgentExited);
   const durable = records.get(first) ?? createAgentStateRecord("", "").durable;
-  const restored = Object.assign(new FakeGroupMember(first.name, new FakeReplicationGroup()), {
-    transactionCount: 1,
-  });
-  records.set(
-    restored,
-    buildRecordAfterDataSwap({ format: 1, durable, host: INITIAL_HOST_BOOT_RECORD }, NEXT).durable,
-  );
+  const restored = new FakeGroupMember(first.name, new FakeReplicationGroup());
+  restored.transactionCount = 1;
+  const swapped = buildRecordAfterDataSwap({ format: 1, durable, host: INITIAL_HOST_BOOT_RECORD }, NEXT);
+  records.set(restored, swapped.durable);
   all.set(first.name, restored);
   await startAgent(restored);
   await waitUntil("the restored member is the leader", () => restored.topology.canCommit(), LIMIT_MS);
@@ -290,24 +276,16 @@ test("multi-primary mode gives each member its own AUTO_INCREMENT offset, keeps 
   const [first, second] = members;
   const writers = (): readonly string[] => findLeader(members)?.topology.report().group?.writers ?? [];
   intent = { ...intent, initialised: true, writers: "all" };
-  await waitUntil(
-    "three writers",
-    () => writers().length === 3 && members.every(({ multiPrimarySettings }) => multiPrimarySettings),
-  );
+  await waitUntil("three writers", () => writers().length === 3 && members.every(isMultiPrimary));
   expect(members.flatMap(({ commands }) => commands)).toEqual(["found", "join", "join"]);
-  expect(members.map(({ multiPrimarySettings }) => multiPrimarySettings?.autoIncrementOffset)).toEqual([
-    1, 2, 3,
-  ]);
+  expect(members.map((one) => one.multiPrimarySettings?.autoIncrementOffset)).toEqual([1, 2, 3]);
   expect(first?.topology.member()).toMatchObject({ leadership: "open", epoch: 2 });
   expect(second?.topology.report().phase).toBe("in the group with primary shop-0, accepting writes");
 
   first?.crash();
   await waitUntil("shop-1 is the leader", () => findLeader(members) === second);
-  await waitUntil(
-    "all members have rejoined",
-    () => isHealthy(members)() && writers().length === 3,
-    LIMIT_MS,
-  );
+  const hasRejoined = (): boolean => isHealthy(members)() && writers().length === 3;
+  await waitUntil("all members have rejoined", hasRejoined, LIMIT_MS);
   expect(findLeader(members)).toBe(second);
   second?.topology.startSwitchover({ to: "shop-0", reason: "requested by a test" });
   await waitUntil("shop-0 is the leader", () => findLeader(members) === first);
@@ -318,10 +296,7 @@ test("multi-primary mode gives each member its own AUTO_INCREMENT offset, keeps 
     members.slice(1).every(({ multiPrimarySettings }) => multiPrimarySettings?.readOnly),
   );
   intent = { ...intent, readOnly: false, writers: undefined };
-  await waitUntil(
-    "one writer",
-    () => members.every(({ multiPrimarySettings }) => !multiPrimarySettings) && writers().join() === "shop-0",
-  );
+  await waitUntil("one writer", () => !members.some(isMultiPrimary) && writers().join() === "shop-0");
 });
 
 test("a group keeps a single primary for as long as it replicates from another site", async () => {
@@ -339,13 +314,9 @@ test("a group keeps a single primary for as long as it replicates from another s
   });
   intent = { ...intent, initialised: true, writers: "all" };
   await waitUntil("twenty polls", () => polls >= 20, LIMIT_MS);
-  expect(members.filter(({ multiPrimarySettings }) => multiPrimarySettings).length).toBe(0);
+  expect(members.filter(isMultiPrimary).length).toBe(0);
   site.phase = "writes";
-  await waitUntil(
-    "three writers",
-    () => members.every(({ multiPrimarySettings }) => multiPrimarySettings),
-    LIMIT_MS,
-  );
+  await waitUntil("three writers", () => members.every(isMultiPrimary), LIMIT_MS);
 });
 
 async function setLag(
@@ -443,11 +414,7 @@ test("in multi-primary mode, a member whose backlog contains the row that names 
   const members = await startHealthyGroup();
   const [first, second, third] = members;
   intent = { ...intent, initialised: true, writers: "all" };
-  await waitUntil(
-    "three writers",
-    () => members.every(({ multiPrimarySettings }) => multiPrimarySettings),
-    LIMIT_MS,
-  );
+  await waitUntil("three writers", () => members.every(isMultiPrimary), LIMIT_MS);
   const { leaderRow } = first.group;
   const { observeGroup } = second.port as GroupMysqldPort;
   second.port.observeGroup = async () => ({
@@ -490,11 +457,7 @@ test.each([
     const members = await startHealthyGroup();
     const [, second] = members;
     intent = { ...intent, initialised: true, writers };
-    await waitUntil(
-      "three writers",
-      () => members.every(({ multiPrimarySettings }) => multiPrimarySettings),
-      LIMIT_MS,
-    );
+    await waitUntil("three writers", () => members.every(isMultiPrimary), LIMIT_MS);
     second.admission = "reject";
     second.crash();
     await waitUntil("shop-1 has rejoined", () => second.topology.report().phase.includes("primary shop-0"));

@@ -53,16 +53,9 @@ describe("quorum loss recovery", () => {
     const late = { ...RAFT_STEP_INPUT, now: SAMPLE_NOW_MS + 20 };
     const [standing, asks] = step(after, { type: "timer" }, late);
     expect(summariseRaftActions(asks)).toEqual(["verb readReceived"]);
-    const [voting] = step(
-      standing,
-      { type: "receivedRead", term: 8, received: `${RAFT_CLUSTER_ID}:1-7` },
-      late,
-    );
-    const [leads] = step(
-      voting,
-      { type: "receiverStopped", term: 9, received: `${RAFT_CLUSTER_ID}:1-7` },
-      late,
-    );
+    const received = `${RAFT_CLUSTER_ID}:1-7`;
+    const [voting] = step(standing, { type: "receivedRead", term: 8, received }, late);
+    const [leads] = step(voting, { type: "receiverStopped", term: 9, received }, late);
     expect(leads.role).toMatchObject({ role: "leader", phase: "draining" });
   });
 
@@ -73,40 +66,27 @@ describe("quorum loss recovery", () => {
     expect(never.durable.removedVoters).toEqual([]);
   });
 
-  const refused: { name: string; state: RaftState; expectedMessage: RegExp }[] = [
-    { name: "the member is the leader", state: sampleLeaderState(), expectedMessage: /is the primary/ },
-    {
-      name: "the member has a live leader",
-      state: sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B) } }),
-      expectedMessage: /in contact with a primary/,
-    },
-    {
-      name: "a clone is incomplete",
-      state: sampleRaftState({ durable: { cloning: true } }),
-      expectedMessage: /clone is incomplete/,
-    },
-    {
-      name: "the member has diverged",
-      state: sampleRaftState({ durable: { errantGtids: `${SERVER_UUID_A}:5` } }),
-      expectedMessage: /diverged/,
-    },
-    {
-      name: "mysqld is down",
-      state: sampleRaftState({ state: { mysqld: "down" } }),
-      expectedMessage: /is not running/,
-    },
-    {
-      name: "the member is a witness",
-      state: { ...sampleRaftState(), dataless: true },
-      expectedMessage: /witness/,
-    },
-    {
-      name: "the member has no cluster",
-      state: sampleRaftState({ durable: { config: undefined } }),
-      expectedMessage: /has not joined a cluster/,
-    },
-  ];
-  test.each(refused)("is rejected when $name", ({ state, expectedMessage }) => {
+  test.each<[string, RaftState, RegExp]>([
+    ["the member is the leader", sampleLeaderState(), /is the primary/],
+    [
+      "the member has a live leader",
+      sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B) } }),
+      /in contact with a primary/,
+    ],
+    ["a clone is incomplete", sampleRaftState({ durable: { cloning: true } }), /clone is incomplete/],
+    [
+      "the member has diverged",
+      sampleRaftState({ durable: { errantGtids: `${SERVER_UUID_A}:5` } }),
+      /diverged/,
+    ],
+    ["mysqld is down", sampleRaftState({ state: { mysqld: "down" } }), /is not running/],
+    ["the member is a witness", { ...sampleRaftState(), dataless: true }, /witness/],
+    [
+      "the member has no cluster",
+      sampleRaftState({ durable: { config: undefined } }),
+      /has not joined a cluster/,
+    ],
+  ])("is rejected when %s", (_name, state, expectedMessage) => {
     expect(findQuorumRecoveryBlocker(state, SAMPLE_NOW_MS)?.reason).toMatch(expectedMessage);
     expect(applyEvent(state, recover)).toEqual([state, []]);
   });
@@ -119,11 +99,10 @@ describe("quorum loss recovery", () => {
 });
 
 describe("a lost member that returns after quorum loss recovery", () => {
+  const recoveredIntent = intent(NEW, [RAFT_CLUSTER_ID]);
+
   test("keeps its term, gives up its data and stays closed until it is cloned", () => {
-    const [after, actions] = applyEvent(
-      sampleRaftState({ durable: { term: 40 } }),
-      intent(NEW, [RAFT_CLUSTER_ID]),
-    );
+    const [after, actions] = applyEvent(sampleRaftState({ durable: { term: 40 } }), recoveredIntent);
     expect(after.durable).toMatchObject({
       clusterId: NEW,
       formerClusterIds: [RAFT_CLUSTER_ID],
@@ -137,10 +116,9 @@ describe("a lost member that returns after quorum loss recovery", () => {
   });
 
   test("is fenced first if it was the old leader, and records its former followers", () => {
-    const led = sampleLeaderState();
     const [after, actions] = applyEvent(
-      { ...led, durable: { ...led.durable, lastWonTerm: 7 } },
-      intent(NEW, [RAFT_CLUSTER_ID]),
+      sampleLeaderState({}, { durable: { lastWonTerm: 7 } }),
+      recoveredIntent,
     );
     expect(after.durable.removedVoters.map((one) => one.member)).toEqual([MEMBER_B, MEMBER_C]);
     expect(after.role.role).toBe("follower");
@@ -149,21 +127,18 @@ describe("a lost member that returns after quorum loss recovery", () => {
   });
 
   test("is cloned when the new leader makes contact, and compares its GTIDs with that leader's", () => {
-    const [left] = applyEvent(sampleRaftState(), intent(NEW, [RAFT_CLUSTER_ID]));
+    const [left] = applyEvent(sampleRaftState(), recoveredIntent);
     const [closed] = applyEvent(left, { type: "fenced", term: 7, killed: false });
+    const electedSet = `${RAFT_CLUSTER_ID}:1-7,${SERVER_UUID_B}:1-5`;
     const message = sampleHeartbeat({
       clusterId: NEW,
       term: 9,
-      electedSet: `${RAFT_CLUSTER_ID}:1-7,${SERVER_UUID_B}:1-5`,
+      electedSet,
       serverUuid: SERVER_UUID_A,
       config: { ...THREE_VOTER_CONFIG, term: 9, voters: [MEMBER_B] },
     });
     const [, actions] = deliverMessage(closed, message);
-    const mysqldAction = expect.objectContaining({
-      name: "clone",
-      clusterId: NEW,
-      electedSet: `${RAFT_CLUSTER_ID}:1-7,${SERVER_UUID_B}:1-5`,
-    });
+    const mysqldAction = expect.objectContaining({ name: "clone", clusterId: NEW, electedSet });
     expect(actions).toContainEqual({ do: "mysqld", term: 9, mysqldAction });
   });
 
@@ -186,7 +161,6 @@ describe("a lost member that returns after quorum loss recovery", () => {
       serverUuids: [],
       configTerm: 0,
       configVersion: 0,
-
       patienceMs: 0,
       canVote: false,
       acknowledging: false,
@@ -200,13 +174,8 @@ describe("a lost member that returns after quorum loss recovery", () => {
 });
 
 test("a witness starts no mysqld actions and never becomes a candidate", () => {
-  const witness: RaftState = {
-    ...createInitialRaftState(
-      { ...sampleRaftState().durable, config: { ...THREE_VOTER_CONFIG, witnesses: [MEMBER_A] } },
-      SAMPLE_RAFT_TUNING,
-      true,
-    ),
-  };
+  const config = { ...THREE_VOTER_CONFIG, witnesses: [MEMBER_A] };
+  const witness = createInitialRaftState({ ...sampleRaftState().durable, config }, SAMPLE_RAFT_TUNING, true);
   const [started, first] = applyEvent(witness, {
     type: "started",
     mysqld: "down",

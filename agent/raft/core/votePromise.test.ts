@@ -22,63 +22,40 @@ import { step, type HeartbeatHistory, type LeaderRole, type RaftState, type Raft
 const { electionMinMs, leaseMs } = SAMPLE_RAFT_TUNING;
 const fenceMs = electionMinMs - leaseMs;
 
-const sender = (from: string, term = 7) => ({ from, term });
+const recordArrival = (history: HeartbeatHistory | undefined, now: number, from = MEMBER_B, term = 7) =>
+  recordHeartbeatArrival(history, { from, term }, SAMPLE_RAFT_TUNING, now);
 
 /** Simulates heartbeats with the given gaps, as fractions of the minimum election timeout. */
 function simulateHeartbeats(...gaps: number[]): { history: HeartbeatHistory; now: number } {
   let now = SAMPLE_NOW_MS;
-  let history = recordHeartbeatArrival(undefined, sender(MEMBER_B), SAMPLE_RAFT_TUNING, now);
-  for (const silence of gaps)
-    history = recordHeartbeatArrival(
-      history,
-      sender(MEMBER_B),
-      SAMPLE_RAFT_TUNING,
-      (now += silence * electionMinMs),
-    );
+  let history = recordArrival(undefined, now);
+  for (const gap of gaps) history = recordArrival(history, (now += gap * electionMinMs));
   return { history, now };
 }
 
 describe("the election timeout multiplier", () => {
   test.each([
-    { description: "on time", silences: [0.25, 0.25, 0.25], timeoutMultiplier: 1 },
-    { description: "late once", silences: [0.25, 0.7, 0.25], timeoutMultiplier: 1 },
-    { description: "late twice", silences: [0.7, 0.25, 0.7], timeoutMultiplier: 2 },
-    {
-      description: "late twice, once beyond the minimum timeout",
-      silences: [0.7, 1.1, 0.25],
-      timeoutMultiplier: 4,
-    },
-    {
-      description: "absent for longer than any promise",
-      silences: [0.7, 4.1, 0.25, 9],
-      timeoutMultiplier: 1,
-    },
-    {
-      description: "on time again for a minute",
-      silences: [0.7, 0.7, ...Array<number>(500).fill(0.25)],
-      timeoutMultiplier: 1,
-    },
-  ])("is $timeoutMultiplier when heartbeats are $description", ({ silences, timeoutMultiplier }) => {
-    const { history, now } = simulateHeartbeats(...silences);
-    expect(
-      getElectionTimeoutMultiplier({ heartbeats: history, role: sampleFollowerRole(MEMBER_B) }, now),
-    ).toBe(timeoutMultiplier);
+    [1, "on time", [0.25, 0.25, 0.25]],
+    [1, "late once", [0.25, 0.7, 0.25]],
+    [2, "late twice", [0.7, 0.25, 0.7]],
+    [4, "late twice, once beyond the minimum timeout", [0.7, 1.1, 0.25]],
+    [1, "absent for longer than any promise", [0.7, 4.1, 0.25, 9]],
+    [1, "on time again for a minute", [0.7, 0.7, ...Array<number>(500).fill(0.25)]],
+  ])("is %i when heartbeats are %s", (multiplier, _description, gaps) => {
+    const { history, now } = simulateHeartbeats(...gaps);
+    const role = sampleFollowerRole(MEMBER_B);
+    expect(getElectionTimeoutMultiplier({ heartbeats: history, role }, now)).toBe(multiplier);
   });
 
   test("ignores the gap before a new leader's first heartbeat", () => {
     const { history, now } = simulateHeartbeats(0.7);
-    const next = recordHeartbeatArrival(history, sender(MEMBER_C), SAMPLE_RAFT_TUNING, now + electionMinMs);
+    const next = recordArrival(history, now + electionMinMs, MEMBER_C);
     expect(next).toMatchObject({ leader: MEMBER_C, lateHeartbeats: 1 });
   });
 
   test("ignores the gap before the same leader's first heartbeat in a new term", () => {
     const { history, now } = simulateHeartbeats(0.7);
-    const next = recordHeartbeatArrival(
-      history,
-      sender(MEMBER_B, 9),
-      SAMPLE_RAFT_TUNING,
-      now + electionMinMs,
-    );
+    const next = recordArrival(history, now + electionMinMs, MEMBER_B, 9);
     expect(next).toMatchObject({ leader: MEMBER_B, term: 9, lateHeartbeats: 1 });
   });
 });
@@ -124,12 +101,12 @@ describe("a follower's promise", () => {
   });
 
   test("has the maximum length only while the leader cannot be replaced", () => {
-    const needed = sampleHeartbeat({ from: MEMBER_B, needed: true });
-    const first = deliverMessage(sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B) } }), needed);
+    const message = sampleHeartbeat({ from: MEMBER_B, needed: true });
+    const first = deliverMessage(sampleRaftState({ state: { role: sampleFollowerRole(MEMBER_B) } }), message);
     expect(listPersistedStates(first[1]).at(-1)).toMatchObject({ votePromiseMs: 4 * electionMinMs });
     const next = step(
       first[0],
-      { type: "message", message: needed },
+      { type: "message", message },
       { ...RAFT_STEP_INPUT, now: SAMPLE_NOW_MS + 100 },
     );
     expect(promised(next)).toBe(4 * electionMinMs);

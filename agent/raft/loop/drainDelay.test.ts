@@ -185,18 +185,11 @@ test.each<[string, Partial<Conditions>, Partial<Conditions>, number]>([
   expect(await simulateDeletion(first, later)).toMatchObject({ endsAfterS, successor: undefined });
 });
 
-test.each<[string, Replica, string]>([
-  [
-    "keeps the drained replica as the target if it is still current",
-    { appliesAt: (n) => (n - 1) * 5_300 },
-    "shop-2",
-  ],
-  [
-    "changes the target if the drained replica has fallen behind",
-    { appliesAt: (n) => (n - 1) * 60_000 },
-    "shop-1",
-  ],
-])("after a long drain of the clients, the primary %s", async (_what, drained, successor) => {
+test.each([
+  ["keeps the drained replica as the target if it is still current", 5_300, "shop-2"],
+  ["changes the target if the drained replica has fallen behind", 60_000, "shop-1"],
+])("after a long drain of the clients, the primary %s", async (_what, applyMs, successor) => {
+  const drained: Replica = { appliesAt: (commit) => (commit - 1) * applyMs };
   const conditions = { replicas: [CURRENT, drained], drain: { ms: 5_000, instance: "shop-2" } };
   expect(await simulateDeletion(conditions, { commits: 2 })).toMatchObject({ endsAfterS: 5, successor });
 });

@@ -20,32 +20,20 @@ const withB = (more: Parameters<typeof samplePeerState>[1]): RaftState =>
 const health = (lagMs: number) => ({ serving: true, lagMs, address: "" });
 
 describe("selecting a switchover target", () => {
+  test.each<[string, Parameters<typeof withB>[0], string]>([
+    [
+      "lagging",
+      { health: health(12_340) },
+      "x-1 has 12.3 s of replication lag, and writes would be blocked for as long (the limit is 2.0 s)",
+    ],
+    ["unresponsive", { lastReplyAt: SAMPLE_NOW_MS - 5_000 }, "x-1 has not responded for 5.0 s"],
+    ["not following", { receivingTerm: 0 }, "x-1 is not replicating from the primary yet"],
+    ["abstaining", { abstain: true }, "x-1 cannot be elected until it has caught up"],
+  ])("fails when the target is %s", (_name, peer, reason) => {
+    expect(selectRaftSwitchoverTarget(withB(peer), "x-1", SAMPLE_NOW_MS)).toEqual({ reason });
+  });
+
   const refusals: { name: string; state: RaftState; to?: string; reason: string }[] = [
-    {
-      name: "the target is lagging",
-      state: withB({ health: health(12_340) }),
-      to: "x-1",
-      reason:
-        "x-1 has 12.3 s of replication lag, and writes would be blocked for as long (the limit is 2.0 s)",
-    },
-    {
-      name: "the target is unresponsive",
-      state: withB({ lastReplyAt: SAMPLE_NOW_MS - 5_000 }),
-      to: "x-1",
-      reason: "x-1 has not responded for 5.0 s",
-    },
-    {
-      name: "the target is not following",
-      state: withB({ receivingTerm: 0 }),
-      to: "x-1",
-      reason: "x-1 is not replicating from the primary yet",
-    },
-    {
-      name: "the target is abstaining",
-      state: withB({ abstain: true }),
-      to: "x-1",
-      reason: "x-1 cannot be elected until it has caught up",
-    },
     {
       name: "the target has never responded",
       state: withB({}),
@@ -111,13 +99,7 @@ describe("selecting a switchover target", () => {
 });
 
 function buildIntent(members: NonNullable<RaftState["intent"]>["members"]): RaftState["intent"] {
-  return {
-    ...sampleRaftState().intent,
-    clusterId: RAFT_CLUSTER_ID,
-    former: [],
-    members,
-    initialised: true,
-  } as RaftState["intent"];
+  return { clusterId: RAFT_CLUSTER_ID, members, initialised: true };
 }
 
 test("only the leader reports its peers, including unresponsive ones", () => {

@@ -64,11 +64,11 @@ const candidate = (role: CandidateRole["role"]): CandidateRole =>
   sampleCandidateRole({ role, term: 4, votes: ["shop-0.a"], startedAt: 0, logSummary: undefined });
 const vote = sampleVoteRequest({ from: "shop-2.c", term: 4 });
 
-const phases: { name: string; state: RaftState; lagMs?: number; expectedMessage: string }[] = [
+const phases: { name: string; state: RaftState; lagMs?: number; phase: string }[] = [
   {
     name: "no intent",
     state: voter({ on: { config: undefined } }),
-    expectedMessage: "waiting for the initial configuration from the controller",
+    phase: "waiting for the initial configuration from the controller",
   },
   {
     name: "bootstrap",
@@ -77,65 +77,65 @@ const phases: { name: string; state: RaftState; lagMs?: number; expectedMessage:
       intent,
       hellos: { "shop-1": { id: "shop-1.b", empty: true, dataless: false, at: 0 } },
     }),
-    expectedMessage: "waiting for shop-2 to form the new cluster",
+    phase: "waiting for shop-2 to form the new cluster",
   },
   {
     name: "bootstrap, mysqld not up",
     state: voter({ on: { config: undefined }, intent, mysqld: "starting" }),
-    expectedMessage: "initialising the data directory and starting mysqld",
+    phase: "initialising the data directory and starting mysqld",
   },
   {
     name: "bootstrap from a backup",
     state: voter({ on: { config: undefined }, intent: { ...intent, restored: true }, restored: true }),
-    expectedMessage: "forming the new cluster from the restored backup",
+    phase: "forming the new cluster from the restored backup",
   },
   {
     name: "bootstrap from a missing backup",
     state: voter({ on: { config: undefined }, intent: { ...intent, restored: true } }),
-    expectedMessage: "waiting for the cluster's initial backup to be restored onto this volume",
+    phase: "waiting for the cluster's initial backup to be restored onto this volume",
   },
   {
     name: "new member",
     state: voter({ on: { config: undefined }, intent: { ...intent, initialised: true } }),
-    expectedMessage: "waiting for the primary to add this member to the cluster",
+    phase: "waiting for the primary to add this member to the cluster",
   },
-  { name: "following", state: voter({ role: follower() }), expectedMessage: "replicating from shop-1" },
+  { name: "following", state: voter({ role: follower() }), phase: "replicating from shop-1" },
   {
     name: "lagging",
     state: voter({ role: follower() }),
     lagMs: 12_340,
-    expectedMessage: "replicating from shop-1, 12.3 s behind",
+    phase: "replicating from shop-1, 12.3 s behind",
   },
   {
     name: "re-pointing",
     state: voter({ role: follower({ followStatus: "requested" }) }),
-    expectedMessage: "pointing replication to shop-1",
+    phase: "pointing replication to shop-1",
   },
   {
     name: "not following yet",
     state: voter({ role: follower({ followStatus: "no" }) }),
-    expectedMessage: "waiting to start replication from shop-1",
+    phase: "waiting to start replication from shop-1",
   },
   {
     name: "leaderless",
     state: voter({ role: follower({ leader: undefined }) }),
-    expectedMessage: "no primary is reachable yet",
+    phase: "no primary is reachable yet",
   },
   {
     name: "data lost",
     state: voter({ mysqld: "starting", dataLost: true }),
-    expectedMessage:
+    phase:
       "the data directory is missing or empty, and no other voter has a copy; unavailable until you put the data back",
   },
   {
     name: "abstaining",
     state: voter({ role: follower(), on: { abstain: true } }),
-    expectedMessage: "replicating from shop-1; cannot be elected until it has caught up",
+    phase: "replicating from shop-1; cannot be elected until it has caught up",
   },
   {
     name: "voting",
     state: voter({ role: follower(), pendingVote: { request: vote, stage: "stopping" } }),
-    expectedMessage: "handling a vote request from shop-2 in term 4",
+    phase: "handling a vote request from shop-2 in term 4",
   },
   {
     name: "witness",
@@ -144,67 +144,59 @@ const phases: { name: string; state: RaftState; lagMs?: number; expectedMessage:
       mysqld: "down",
       on: { config: { ...config, witnesses: ["shop-0.a"] } },
     }),
-    expectedMessage: "witness; connected to shop-1, the primary in term 3",
+    phase: "witness; connected to shop-1, the primary in term 3",
   },
   {
     name: "pre-candidate",
     state: voter({ role: candidate("preCandidate") }),
-    expectedMessage: "no primary is reachable; checking whether it could be elected in term 4 (1 of 2 votes)",
+    phase: "no primary is reachable; checking whether it could be elected in term 4 (1 of 2 votes)",
   },
   {
     name: "candidate",
     state: voter({ role: candidate("candidate") }),
-    expectedMessage: "requesting votes to become primary in term 4 (1 of 2 votes)",
+    phase: "requesting votes to become primary in term 4 (1 of 2 votes)",
   },
   {
     name: "draining",
     state: voter({ role: leader("draining") }),
-    expectedMessage: "elected in term 3; applying its relay log",
+    phase: "elected in term 3; applying its relay log",
   },
   {
     name: "arming",
     state: voter({ role: leader("arming") }),
-    expectedMessage: "elected in term 3; enabling semi-synchronous replication",
+    phase: "elected in term 3; enabling semi-synchronous replication",
   },
   {
     name: "gathering",
     state: voter({ role: leader("gathering") }),
-    expectedMessage: "elected in term 3; waiting for 1 replica to connect",
+    phase: "elected in term 3; waiting for 1 replica to connect",
   },
   {
     name: "barrier",
     state: voter({ role: leader("barrier"), on: { config: { ...config, k: 2 } } }),
-    expectedMessage: "elected in term 3; waiting for 2 replicas to acknowledge its first transaction",
+    phase: "elected in term 3; waiting for 2 replicas to acknowledge its first transaction",
   },
   {
     name: "leasing",
     state: voter({ role: leader("leasing") }),
-    expectedMessage: "elected in term 3; waiting for a majority to confirm its lease",
+    phase: "elected in term 3; waiting for a majority to confirm its lease",
   },
   {
     name: "opening",
     state: voter({ role: leader("opening") }),
-    expectedMessage: "elected in term 3; opening for writes",
+    phase: "elected in term 3; opening for writes",
   },
-  {
-    name: "open",
-    state: voter({ role: leader("open") }),
-    expectedMessage: "primary in term 3, open for writes",
-  },
+  { name: "open", state: voter({ role: leader("open") }), phase: "primary in term 3, open for writes" },
   {
     name: "quiescing",
     state: voter({ role: leader("quiescing", { transferTo: "shop-2" }), shuttingDown: true }),
-    expectedMessage: "switching over to shop-2 in term 3; waiting for pending commits to finish",
+    phase: "switching over to shop-2 in term 3; waiting for pending commits to finish",
   },
-  {
-    name: "shutting down",
-    state: voter({ role: follower(), shuttingDown: true }),
-    expectedMessage: "shutting down",
-  },
+  { name: "shutting down", state: voter({ role: follower(), shuttingDown: true }), phase: "shutting down" },
   {
     name: "diverged",
     state: voter({ role: follower(), on: { errantGtids: "u:1-3" } }),
-    expectedMessage: "diverged: has errant transactions u:1-3; rejecting clients until it is rebuilt",
+    phase: "diverged: has errant transactions u:1-3; rejecting clients until it is rebuilt",
   },
   {
     name: "diverged, with automatic rebuilds",
@@ -212,29 +204,21 @@ const phases: { name: string; state: RaftState; lagMs?: number; expectedMessage:
       ...voter({ role: follower(), on: { errantGtids: "u:1-3" } }),
       intent: { clusterId: "c", members: [], initialised: true, rebuildDiverged: true },
     },
-    expectedMessage:
+    phase:
       "diverged: has errant transactions u:1-3; rejecting clients until it is rebuilt, which is attempted once per hour (failover.onDivergence)",
   },
-  {
-    name: "cloning",
-    state: voter({ mysqld: "cloning" }),
-    expectedMessage: "cloning data from another member",
-  },
+  { name: "cloning", state: voter({ mysqld: "cloning" }), phase: "cloning data from another member" },
   {
     name: "rewinding",
     state: voter({ mysqld: "rewinding" }),
-    expectedMessage: "discarding transactions that are not on the new primary before starting mysqld",
+    phase: "discarding transactions that are not on the new primary before starting mysqld",
   },
-  { name: "starting", state: voter({ mysqld: "starting" }), expectedMessage: "starting mysqld" },
-  {
-    name: "down",
-    state: voter({ mysqld: "down" }),
-    expectedMessage: "mysqld is down and about to be started",
-  },
+  { name: "starting", state: voter({ mysqld: "starting" }), phase: "starting mysqld" },
+  { name: "down", state: voter({ mysqld: "down" }), phase: "mysqld is down and about to be started" },
   {
     name: "failed start",
     state: voter({ mysqld: "down", startError: "mysqld ended while starting: unknown variable 'x=1'" }),
-    expectedMessage: "mysqld ended while starting: unknown variable 'x=1'; retrying",
+    phase: "mysqld ended while starting: unknown variable 'x=1'; retrying",
   },
   {
     name: "failed promotion",
@@ -242,12 +226,12 @@ const phases: { name: string; state: RaftState; lagMs?: number; expectedMessage:
       role: { ...follower(), leader: undefined },
       promotionFailures: { reason: "no", count: 3, retryAt: 9 },
     }),
-    expectedMessage: "no primary is reachable yet; was elected primary but failed to open for writes: no",
+    phase: "no primary is reachable yet; was elected primary but failed to open for writes: no",
   },
   {
     name: "ex-primary",
     state: voter({ mysqld: "down", deadlines: { leaderWait: 2000 } }),
-    expectedMessage:
+    phase:
       "was primary when mysqld stopped; mysqld will start once a new primary makes contact or a majority confirms that there is none",
   },
 ];
@@ -289,8 +273,8 @@ test("a replica's phase gives the amount and the cause of its lag", () => {
   );
 });
 
-test.each(phases)("describes the member's phase: $name", ({ state, lagMs, expectedMessage }) => {
-  expect(describeRaftPhase(state, { lagMs })).toBe(expectedMessage);
+test.each(phases)("describes the member's phase: $name", ({ state, lagMs, phase }) => {
+  expect(describeRaftPhase(state, { lagMs })).toBe(phase);
 });
 
 describe("serving state, readiness and role", () => {
@@ -396,10 +380,10 @@ test.each([
   ["holds", 1_499, voters, "open for writes"],
   ["has expired", 1_500, voters, "clients are paused because its lease has expired"],
   ["belongs to the only voter", 9_000, ["shop-0.a"], "open for writes"],
-])("the phase of a primary whose lease %s", (...[, now, ids, expectedMessage]) => {
+])("the phase of a primary whose lease %s", (...[, now, ids, phase]) => {
   const state = voter({ role: leader("open"), on: { config: { ...config, voters: ids } } });
   const input = { state, now, wallClockMs: 0, gateOpen: true, snapshot: {} as never };
-  expect(buildRaftStatusReport(input).phase).toContain(expectedMessage);
+  expect(buildRaftStatusReport(input).phase).toContain(phase);
 });
 
 describe("the history learns the cause of an outage from the core's transitions", () => {
@@ -408,11 +392,8 @@ describe("the history learns the cause of an outage from the core's transitions"
     expect(after.role).not.toBe(before.role); // The runner records only changes of role.
     const history = { ...EMPTY_MEMBER_HISTORY, lastPrimary: { id: "shop-1.b", epoch: 3 } };
     const members = { before: summariseRaftMember(before), after: summariseRaftMember(after) };
-    return recordLeadershipTransition(history, {
-      ...members,
-      now,
-      wallClockTime: new Date(now).toISOString(),
-    });
+    const wallClockTime = new Date(now).toISOString();
+    return recordLeadershipTransition(history, { ...members, now, wallClockTime });
   }
 
   test("on a voter", () => {

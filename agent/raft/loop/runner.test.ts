@@ -10,6 +10,7 @@ const tuning = computeElectionTuning({ heartbeatMs: 150, electionTimeoutMs: 1000
 const start: RaftState = createInitialRaftState(createDurableRaftState("shop-0.aaaa"), tuning);
 const hello = { type: "hello", clusterId: "", from: "shop-0.aaaa", empty: true, dataless: false } as const;
 const send = (to: string): RaftAction => ({ do: "send", to, message: hello });
+const NO_CHANGE = [{}, []] as const;
 
 interface RunnerFixture {
   readonly runner: RaftRunner;
@@ -100,6 +101,11 @@ function createFixture(
 
 const flushEventLoop = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
+function tick(runner: RaftRunner): Promise<void> {
+  runner.post({ type: "timer" });
+  return flushEventLoop();
+}
+
 test("I3, I4: later messages and events wait until the state is on disk", async () => {
   const { runner, calls, finishSave } = createFixture([
     [{}, [send("a"), { do: "persist", durable: { ...start.durable, term: 7 } }, send("b")]],
@@ -115,15 +121,11 @@ test("I3, I4: later messages and events wait until the state is on disk", async 
 });
 
 test("only a switchover is deferred until the Services can be updated without delay", async () => {
-  const fixture = createFixture([
-    [{}, []],
-    [{}, []],
-  ]);
+  const fixture = createFixture([NO_CHANGE, NO_CHANGE]);
   const { runner, calls, timers } = fixture;
   fixture.proxiesBusyMs = 700;
   runner.post({ type: "transfer", reason: "asked for" });
-  runner.post({ type: "timer" });
-  await flushEventLoop();
+  await tick(runner);
   expect(calls).toEqual(["step timer"]);
   expect(timers.map(({ ms }) => ms)).toEqual([700]);
   timers[0]?.fire();
@@ -132,68 +134,42 @@ test("only a switchover is deferred until the Services can be updated without de
 });
 
 test("a mysqld action is started in order but not awaited", async () => {
+  const stop: RaftAction = { do: "mysqld", term: 3, mysqldAction: { name: "stopReceiver" } };
   const { runner, calls } = createFixture([
-    [
-      {},
-      [
-        { do: "mysqld", term: 3, mysqldAction: { name: "stopReceiver" } },
-        send("b"),
-        { do: "closeGate" },
-        { do: "lease", until: 9 },
-      ],
-    ],
+    [{}, [stop, send("b"), { do: "closeGate" }, { do: "lease", until: 9 }]],
   ]);
-  runner.post({ type: "timer" });
-  await flushEventLoop();
+  await tick(runner);
   expect(calls).toEqual(["step timer", "verb stopReceiver 3", "send b", "gate close", "beat 9"]);
 });
 
 test("I7: arming the watchdog is awaited before mysqld opens, but disarming is not awaited", async () => {
+  const open: RaftAction = { do: "mysqld", term: 3, mysqldAction: { name: "open" } };
   const { runner, calls, finishSave } = createFixture([
-    [
-      {},
-      [
-        { do: "watchdog", armed: true },
-        { do: "mysqld", term: 3, mysqldAction: { name: "open" } },
-      ],
-    ],
+    [{}, [{ do: "watchdog", armed: true }, open]],
     [{}, [{ do: "watchdog", armed: false }, send("b")]],
   ]);
-  runner.post({ type: "timer" });
-  await flushEventLoop();
+  await tick(runner);
   expect(calls).toEqual(["step timer", "watchdog true"]);
   finishSave();
   await flushEventLoop();
   expect(calls.slice(2)).toEqual(["verb open 3"]);
-  runner.post({ type: "timer" });
-  await flushEventLoop();
+  await tick(runner);
   expect(calls.slice(3)).toEqual(["step timer", "watchdog false", "send b"]);
 });
 
 test("a higher term kills older statements before any action", async () => {
   const { runner, calls } = createFixture([[{ durable: { ...start.durable, term: 4 } }, [send("b")]]]);
-  runner.post({ type: "timer" });
-  await flushEventLoop();
+  await tick(runner);
   expect(calls).toEqual(["step timer", "supersede 4", "send b"]);
 });
 
 test("the runner keeps one timer for the next deadline and resets it only when the deadline changes", async () => {
-  const harness = createFixture(
-    [
-      [{}, []],
-      [{}, []],
-      [{}, []],
-      [{}, []],
-    ],
-    [1150, 1150, 1200, undefined],
-  );
+  const harness = createFixture([NO_CHANGE, NO_CHANGE, NO_CHANGE, NO_CHANGE], [1150, 1150, 1200, undefined]);
   harness.runner.post({ type: "timer" });
-  harness.runner.post({ type: "timer" });
-  await flushEventLoop();
+  await tick(harness.runner);
   expect(harness.timers.map(({ ms }) => ms)).toEqual([150]);
   harness.now = 1100;
-  harness.runner.post({ type: "timer" });
-  await flushEventLoop();
+  await tick(harness.runner);
   expect(harness.timers.map(({ ms, cancelled }) => [ms, cancelled])).toEqual([
     [150, true],
     [100, false],
@@ -206,30 +182,21 @@ test("the runner keeps one timer for the next deadline and resets it only when t
 });
 
 test("publishing opens the gate, and the loop keeps running while mysqld stops", async () => {
+  const exit: RaftAction = { do: "exit", clean: true };
   const { runner, calls } = createFixture([
-    [
-      {},
-      [
-        { do: "publish", term: 5 },
-        { do: "exit", clean: true },
-      ],
-    ],
+    [{}, [{ do: "publish", term: 5 }, exit]],
     [{}, [send("the leader")]],
   ]);
-  runner.post({ type: "timer" });
-  await flushEventLoop();
-  runner.post({ type: "timer" });
-  await flushEventLoop();
+  await tick(runner);
+  await tick(runner);
   expect(calls.slice(0, 4)).toEqual(["step timer", "gate open 5", "publish 5", "exit true"]);
   expect(calls.slice(4)).toEqual(["step timer", "send the leader"]);
 });
 
 test("an exception in the core is fatal and stops all further processing", async () => {
   const { runner, calls, fatalErrors } = createFixture([]);
-  runner.post({ type: "timer" });
-  await flushEventLoop();
-  runner.post({ type: "timer" });
-  await flushEventLoop();
+  await tick(runner);
+  await tick(runner);
   expect(fatalErrors).toHaveLength(1);
   expect(calls).toEqual(["step timer"]);
 });
@@ -260,8 +227,7 @@ test("the history records the duration of each election phase and the previous p
   ]);
   for (const now of [1000, 1700, 1710, 1750, 1800]) {
     harness.now = now;
-    harness.runner.post({ type: "timer" });
-    await flushEventLoop();
+    await tick(harness.runner);
   }
   const { lastFailover, outageMs, electionsStarted, electionsWon } = harness.runner.history();
   expect(lastFailover).toMatchObject({ from: "shop-1.bbbb", to: "shop-0.aaaa", reason: "leader-silent" });

@@ -75,11 +75,11 @@ function member(intent?: ClusterIntent) {
       throw error;
     },
   });
-  return { topology, seen: calls, delays };
+  return { topology, calls, delays };
 }
 
 test("the topology subscribes to mysqld's events and inspects mysqld before anything else", async () => {
-  const { topology, seen: calls } = member();
+  const { topology, calls } = member();
   await topology.start();
   await flushEventLoop();
   expect(calls.slice(0, 2)).toEqual(["hears mysqld", "inspects"]);

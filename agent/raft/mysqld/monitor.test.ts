@@ -20,6 +20,20 @@ const LIMITS = {
 };
 /** A generous timeout, so that a slow machine does not fail the test. */
 const WAIT_OPTIONS = { timeout: 10_000 };
+const SERVER = {
+  requiredAcks: 1,
+  hasBarrierStarted: false,
+  limits: LIMITS,
+  options: { log: () => undefined, paths: { datadir: "/" } },
+};
+
+function openMonitor(server: object) {
+  const emit = vi.fn();
+  const monitor = new PrimaryHealthMonitor(server as MysqldServer, emit, guard);
+  monitor.start(3);
+  monitor.onOpened();
+  return { monitor, emit };
+}
 
 /**
  * Starts monitoring an open primary and waits for the first status query. The test decides when to respond.
@@ -29,16 +43,12 @@ async function startMonitor(requiredAcks: number) {
   const kill = vi.fn(() => Promise.resolve());
   const query = vi.fn(() => new Promise<readonly SqlRow[]>((resolve) => (answer = resolve)));
   const server = {
+    ...SERVER,
     requiredAcks,
-    hasBarrierStarted: false,
-    limits: LIMITS,
-    options: { log: () => undefined, paths: { datadir: "/" } },
     session: () => ({ query, batch: async () => [await query()], abort: () => undefined }),
     kill,
   };
-  const monitor = new PrimaryHealthMonitor(server as unknown as MysqldServer, () => undefined, guard);
-  monitor.start(3);
-  monitor.onOpened();
+  const { monitor } = openMonitor(server);
   await vi.waitFor(() => expect(query).toHaveBeenCalled(), WAIT_OPTIONS);
   return {
     server,
@@ -53,32 +63,23 @@ async function startMonitor(requiredAcks: number) {
 }
 
 test.each([
-  { name: "I5: kills mysqld if someone else turned semi-sync off", asked: 1, answered: 1, kills: 1 },
-  {
-    name: "ignores a stale response from before the agent turned semi-sync on",
-    asked: 0,
-    answered: 1,
-    kills: 0,
-  },
-  {
-    name: "does not kill mysqld if the agent turned semi-sync off during the query",
-    asked: 1,
-    answered: 0,
-    kills: 0,
-  },
-  { name: "does not kill mysqld if semi-sync is meant to be off", asked: 0, answered: 0, kills: 0 },
-])("$name", async ({ asked: before, answered, kills }) => {
+  ["I5: kills mysqld if someone else turned semi-sync off", { before: 1, after: 1, kills: 1 }],
+  ["ignores a stale response from before the agent turned semi-sync on", { before: 0, after: 1, kills: 0 }],
+  [
+    "does not kill mysqld if the agent turned semi-sync off during the query",
+    { before: 1, after: 0, kills: 0 },
+  ],
+  ["does not kill mysqld if semi-sync is meant to be off", { before: 0, after: 0, kills: 0 }],
+])("%s", async (_name, { before, after, kills }) => {
   const { server, kill, answers } = await startMonitor(before);
-  server.requiredAcks = answered;
+  server.requiredAcks = after;
   await answers(off);
   expect(kill).toHaveBeenCalledTimes(kills);
 });
 
 test("reports an unresponsive primary as stalled, once", async () => {
   const server = {
-    requiredAcks: 1,
-    hasBarrierStarted: false,
-    options: { log: () => undefined, paths: { datadir: "/" } },
+    ...SERVER,
     limits: { ...LIMITS, stallTimeoutMs: 40 },
     session: () => ({ batch: () => Promise.reject(new Error("no answer within 1000 ms")) }),
   };
@@ -106,18 +107,15 @@ test.each([
   }));
   const used = new Set<string>();
   const server = {
-    requiredAcks: 1,
+    ...SERVER,
     hasBarrierStarted: true,
-    options: { log: () => undefined, paths: { datadir: "/" } },
     limits: { ...LIMITS, monitorIntervalMs: 50 },
     session(purpose: string) {
       used.add(purpose);
       return { query: async () => on, batch: async () => [on], abort: () => undefined };
     },
   };
-  const monitor = new PrimaryHealthMonitor(server as unknown as MysqldServer, () => undefined, guard);
-  monitor.start(3);
-  monitor.onOpened();
+  const { monitor } = openMonitor(server);
   await vi.advanceTimersByTimeAsync(CLIENT_HEAD_START_MS - 1);
   expect([...used]).toEqual(["monitor", ...early]);
   await vi.advanceTimersByTimeAsync(50);
@@ -138,9 +136,8 @@ describe("when a client's lock blocks the probe", () => {
       { Variable_name: `${STATUS}status`, Value: "ON" },
       { Variable_name: `${STATUS}wait_sessions`, Value: "0" },
     ];
-    const server = {
-      requiredAcks: 1,
-      hasBarrierStarted: false,
+    return openMonitor({
+      ...SERVER,
       options: { log: () => undefined, paths: { datadir: join(directory, "mysql") } },
       limits: { ...LIMITS, probeIntervalMs: 5, stallTimeoutMs: 200, diskFullTimeoutMs: 200 },
       session: (purpose: string) => ({
@@ -151,12 +148,7 @@ describe("when a client's lock blocks the probe", () => {
             : Promise.reject(Object.assign(new Error("Lock wait timeout exceeded"), { errno: 1205 })),
         abort: () => undefined,
       }),
-    };
-    const emit = vi.fn();
-    const monitor = new PrimaryHealthMonitor(server as unknown as MysqldServer, emit, guard);
-    monitor.start(3);
-    monitor.onOpened();
-    return { monitor, emit };
+    });
   }
 
   test("reports no stall if a file can be written to the disk", async () => {
@@ -186,16 +178,13 @@ test("the time for which the agent was paused does not count as a stall of mysql
     limits: { monitorIntervalMs: 1_000, stallTimeoutMs: 10_000, diskFullTimeoutMs: 10_000 },
     session: () => ({ batch: () => Promise.reject(new Error("no answer within 1000 ms")) }),
   };
-  const emit = vi.fn();
-  const monitor = new PrimaryHealthMonitor(server as unknown as MysqldServer, emit, guard);
+  const { monitor, emit } = openMonitor(server);
   const pollAt = async (seconds: number[]) => {
     for (const second of seconds) {
       now.mockReturnValue(second * 1_000);
       await vi.advanceTimersByTimeAsync(1_000);
     }
   };
-  monitor.start(3);
-  monitor.onOpened();
   await pollAt([1, 30]);
   expect(emit).not.toHaveBeenCalled();
   await pollAt([32, 34, 36, 38, 40]);

@@ -126,13 +126,7 @@ test("I7: one deadline covers the whole fence, including connecting and every st
 });
 
 /** Returns the logins, statements and kills of a fence that follows a quiesce. */
-async function fenceAfterQuiesce({
-  ro,
-  states,
-}: {
-  readonly ro: number;
-  readonly states: readonly string[];
-}) {
+async function fenceAfterQuiesce({ ro, states }: { ro: number; states: readonly string[] }) {
   const calls: string[] = [];
   const answer = (purpose: string, sql: string) => {
     calls.push(`${purpose}: ${sql}`);

@@ -53,27 +53,21 @@ test.each([
 });
 
 test.each([
-  { name: "missing rows", log: "a1 a2 | a3", has: "a1 a3", expectedMessage: "lacks transaction" },
-  { name: "a missing XA COMMIT", log: "a1 a2X a3", has: "a1 a3", expectedMessage: "lacks transaction" },
-  { name: "an XA phase at its end", log: "a1 a2X | a3", has: "a1-2", expectedMessage: "XA" },
-  { name: "an errant transaction", log: "a1 a2S", has: "a1 b1", expectedMessage: "not in the primary's" },
-  {
-    name: "a gap in purged logs",
-    log: "a4",
-    purged: "a1-3",
-    has: "a1 a3-4",
-    expectedMessage: "no longer has",
-  },
+  { name: "missing rows", log: "a1 a2 | a3", has: "a1 a3", reason: "lacks transaction" },
+  { name: "a missing XA COMMIT", log: "a1 a2X a3", has: "a1 a3", reason: "lacks transaction" },
+  { name: "an XA phase at its end", log: "a1 a2X | a3", has: "a1-2", reason: "XA" },
+  { name: "an errant transaction", log: "a1 a2S", has: "a1 b1", reason: "not in the primary's" },
+  { name: "a gap in purged logs", log: "a4", purged: "a1-3", has: "a1 a3-4", reason: "no longer has" },
   {
     name: "a last transaction that is purged",
     log: "a4",
     purged: "a1-3",
     has: "a1-3",
-    expectedMessage: "no longer has",
+    reason: "no longer has",
   },
-])("data needs a clone with $name", async ({ log, purged, has, expectedMessage }) => {
+])("data needs a clone with $name", async ({ log, purged, has, reason }) => {
   const verdict = await compareWithLeaderHistory(createLeader(log, purged), parseGtidSet(gtids(has)));
-  expect(verdict).toEqual({ isSound: false, reason: expect.stringContaining(expectedMessage) });
+  expect(verdict).toEqual({ isSound: false, reason: expect.stringContaining(reason) });
 });
 
 test("only the file in which the data ends is read", async () => {
