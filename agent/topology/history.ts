@@ -82,10 +82,8 @@ export function recordLeadershipTransition(
   transition: LeadershipTransition,
 ): MemberHistory {
   const { before, after, now } = transition;
-  const known = rememberLastPrimary(
-    rememberLeadership(rememberLeader(history, after), transition),
-    transition,
-  );
+  const withLeader = rememberLeader(history, after);
+  const known = rememberLastPrimary(rememberLeadership(withLeader, transition), transition);
   if (before.stage === after.stage && before.epoch === after.epoch) return known;
   if (after.leadership === "none" || after.leadership === "ending")
     return known.currentElection ? { ...known, currentElection: undefined } : known;
@@ -179,12 +177,8 @@ function startElection(phase: string, now: number): Election {
 function enterPhase(election: Election, phase: string, now: number): Election {
   if (election.phase === phase) return election;
   const spent = (election.phasesMs[election.phase] ?? 0) + now - election.phaseSince;
-  return {
-    ...election,
-    phase,
-    phaseSince: now,
-    phasesMs: { ...election.phasesMs, [election.phase]: round(spent) },
-  };
+  const phasesMs = { ...election.phasesMs, [election.phase]: round(spent) };
+  return { ...election, phase, phaseSince: now, phasesMs };
 }
 
 function recordFailover(

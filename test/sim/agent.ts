@@ -173,8 +173,6 @@ export class SimulatedAgent {
           host.onPersisted(action.durable);
         });
       case "send":
-        host.send(action.to, action.message);
-        return false;
       case "sendByName":
         host.send(action.to, action.message);
         return false;

@@ -49,10 +49,7 @@ export class SimulatedController {
   ) {
     const role = (i: number): IntendedMember["role"] => (i < shape.voters ? "voter" : "learner");
     this.desiredMembers = [
-      ...listDataMemberNames({ ...shape, spares: 0 }).map((name, i): IntendedMember => ({
-        name,
-        role: role(i),
-      })),
+      ...listDataMemberNames({ ...shape, spares: 0 }).map((name, i) => ({ name, role: role(i) })),
       ...(shape.witness === true ? [{ name: SIMULATED_WITNESS_NAME, role: "witness" as const }] : []),
     ];
   }

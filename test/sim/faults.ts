@@ -151,21 +151,12 @@ const DEGRADATION_KINDS = ["backlog", "backlogAndCrash", "freezeLeader", "cutAll
 function drawRareFault(
   kind: SimulatedFaultKind,
   random: SeededRandom,
-  {
-    members,
-    spanMs,
-    probability = 1 / 12,
-  }: { readonly members: number; readonly spanMs: number; readonly probability?: number },
+  options: { readonly members: number; readonly spanMs: number; readonly probability?: number },
 ): SimulatedFault[] {
+  const { members, spanMs, probability = 1 / 12 } = options;
   if (!random.chance(probability)) return [];
-  return [
-    {
-      startMs: random.between(0, spanMs),
-      kind,
-      memberIndex: random.int(members),
-      durationMs: random.between(200, 2_500),
-    },
-  ];
+  const startMs = random.between(0, spanMs);
+  return [{ startMs, kind, memberIndex: random.int(members), durationMs: random.between(200, 2_500) }];
 }
 
 function drawFaultKind(random: SeededRandom): SimulatedFaultKind {

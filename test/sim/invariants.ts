@@ -35,9 +35,8 @@ interface GrantedVote {
 interface WritableTerm {
   readonly term: number;
   readonly member: string;
-  readonly writableAt: number;
 }
-const NONE: WritableTerm = { term: 0, member: "", writableAt: 0 };
+const NONE: WritableTerm = { term: 0, member: "" };
 /** Terms are unique within one cluster only. */
 const toTermKey = (clusterId: string, term: number): string => `${clusterId}/${term}`;
 
@@ -65,11 +64,11 @@ export class InvariantChecker {
   /** The number of commits that an asynchronous cluster had lost when it last settled. */
   lostCommits = 0;
 
-  constructor(private readonly groundTruth: SimulationGroundTruth) {}
+  constructor(private readonly truth: SimulationGroundTruth) {}
 
   /** The newest term that became writable in the controller's cluster. */
   get newestWritableTerm(): WritableTerm {
-    return this.newestByCluster.get(this.groundTruth.clusterId()) ?? NONE;
+    return this.newestByCluster.get(this.truth.clusterId()) ?? NONE;
   }
 
   private fail(invariant: string, what: string): never {
@@ -107,16 +106,16 @@ export class InvariantChecker {
   }
 
   private recordExclusionPosition({ memberId }: DurableRaftState, left: string): void {
-    const [name = ""] = this.groundTruth.findMembersById([memberId]).map((one) => one.name);
+    const [name = ""] = this.truth.findMembersById([memberId]).map((one) => one.name);
     if (name !== "")
-      this.exclusionPositions.set(`${name}/${left}`, this.groundTruth.mysqld(name).volume.binlog.length);
+      this.exclusionPositions.set(`${name}/${left}`, this.truth.mysqld(name).volume.binlog.length);
   }
 
   /** The new cluster guarantees only the survivor's commits. An administrator accepted losing the rest. */
   private recordQuorumRecovery(old: string, { clusterId, memberId }: DurableRaftState): void {
     this.quorumRecoveries++;
-    const [name = ""] = this.groundTruth.findMembersById([memberId]).map((one) => one.name);
-    const { received } = this.groundTruth.mysqld(name);
+    const [name = ""] = this.truth.findMembersById([memberId]).map((one) => one.name);
+    const { received } = this.truth.mysqld(name);
     for (const commit of [...this.acknowledgedCommits])
       if (commit.clusterId === old && received.hasTransaction(commit.tx))
         this.acknowledgedCommits.push({ ...commit, clusterId });
@@ -124,7 +123,7 @@ export class InvariantChecker {
 
   /** I3, I4: checks an outgoing message. For a granted vote, `to` is the candidate. */
   checkSentMessage(member: string, message: RaftMessage, to: string | undefined): void {
-    const disk = this.groundTruth.durable(member);
+    const disk = this.truth.durable(member);
     if ("term" in message && message.type !== "preVote" && message.term > disk.term)
       this.fail(
         "I3",
@@ -150,8 +149,8 @@ export class InvariantChecker {
   }
 
   private recordGrant(member: string, term: number, candidate: string): void {
-    const { abstain, clusterId } = this.groundTruth.durable(member);
-    const { received } = this.groundTruth.mysqld(member);
+    const { abstain, clusterId } = this.truth.durable(member);
+    const { received } = this.truth.mysqld(member);
     const key = `${member}/${toTermKey(clusterId, term)}`;
     if (!this.grantedVotes.has(key))
       this.grantedVotes.set(key, {
@@ -176,7 +175,7 @@ export class InvariantChecker {
   }
 
   private servesReads(member: string): boolean {
-    const { isUp, offline } = this.groundTruth.mysqld(member);
+    const { isUp, offline } = this.truth.mysqld(member);
     return isUp && !offline;
   }
 
@@ -221,11 +220,9 @@ export class InvariantChecker {
     { voters, witnesses }: RaftConfiguration,
     what: string,
   ): void {
-    if (!this.groundTruth.isDataIntact()) return; // After data loss, the abstention rule provides this guarantee.
-    const data = this.groundTruth.findMembersById(voters.filter((id) => !witnesses.includes(id)));
-    const holders = data.filter(({ name }) =>
-      this.groundTruth.mysqld(name).received.hasTransaction(tx),
-    ).length;
+    if (!this.truth.isDataIntact()) return; // After data loss, the abstention rule provides this guarantee.
+    const data = this.truth.findMembersById(voters.filter((id) => !witnesses.includes(id)));
+    const holders = data.filter(({ name }) => this.truth.mysqld(name).received.hasTransaction(tx)).length;
     if (holders + computeElectionQuorum(voters.length) - witnesses.length <= voters.length - witnesses.length)
       this.fail(
         "I12",
@@ -240,7 +237,7 @@ export class InvariantChecker {
     if (other?.member === member) this.fail("I3", `${member} leads term ${term} again after stepping down`);
     if (other !== undefined) this.fail("I4", `${other.member} and ${member} both won term ${term}`);
     this.countVote(state.durable, term, memberId);
-    const { received } = this.groundTruth.mysqld(member);
+    const { received } = this.truth.mysqld(member);
     const own = { lastTerm: received.highestNumber(clusterId), received };
     if (before.role.role === "candidate") {
       const voters = [...this.grantedVotes].filter(
@@ -267,8 +264,8 @@ export class InvariantChecker {
   /** I1, I5: called just before the primary of `term` disables offline_mode. */
   checkPrimaryOpening(member: string, term: number): void {
     this.checkCount++;
-    const mysqld = this.groundTruth.mysqld(member);
-    const { config, clusterId } = this.groundTruth.durable(member);
+    const mysqld = this.truth.mysqld(member);
+    const { config, clusterId } = this.truth.durable(member);
     const other = this.writableTerms.get(toTermKey(clusterId, term));
     if (other !== undefined && other !== member)
       this.fail("I4", `${other} and ${member} both opened term ${term}`);
@@ -287,13 +284,13 @@ export class InvariantChecker {
       this.fail("I5", `${member} opens with k=${mysqld.requiredAcks}, semi-sync ${mysqld.semisync}`);
     if (mysqld.volume.isFlushRelaxed) this.fail("I5", `${member} opens with relaxed flushes`);
     if (term > (this.newestByCluster.get(clusterId) ?? NONE).term)
-      this.newestByCluster.set(clusterId, { term, member, writableAt: this.groundTruth.now() });
+      this.newestByCluster.set(clusterId, { term, member });
   }
 
   /** Called when a member returns OK to a client. */
   checkAcknowledgedCommit(member: string, tx: SimulatedTransaction, ackers: readonly string[]): void {
     this.checkCount++;
-    const durable = this.groundTruth.durable(member);
+    const durable = this.truth.durable(member);
     // The member may just have learned of a quorum recovery. The commit still belongs to the old cluster.
     const { term, clusterId } = this.writableTermByMember.get(member) ?? {
       ...NONE,
@@ -317,7 +314,7 @@ export class InvariantChecker {
   }
 
   private checkTwoZones(member: string, tx: SimulatedTransaction, ackers: readonly string[]): void {
-    const zones = this.groundTruth.getGuaranteedZones(member);
+    const zones = this.truth.getGuaranteedZones(member);
     if (zones && ackers.every((name) => zones[name] === zones[member]))
       this.fail("I13", `${member} returns OK for ${tx.gtid}, which only ${zones[member]} has: ${ackers}`);
   }
@@ -335,8 +332,8 @@ export class InvariantChecker {
    */
   checkReplicaAcknowledgement(source: string, voter: string, upTo: number): void {
     this.checkCount++;
-    if (!this.groundTruth.mysqld(source).semisync) return;
-    const { config, removedVoters } = this.groundTruth.durable(source);
+    if (!this.truth.mysqld(source).semisync) return;
+    const { config, removedVoters } = this.truth.durable(source);
     if (this.excludedReplicas.has(`${source}/${getInstanceName(voter)}`))
       this.fail("I6", `${source} counts an acknowledgement from ${voter}, which it had excluded`);
     if (removedVoters.some(({ member }) => member === voter)) return;
@@ -348,7 +345,7 @@ export class InvariantChecker {
 
   /** I8: called before a replica writes transactions from the leader of `term` to its relay log. */
   checkRelayLogWrite(member: string, term: number): void {
-    const shown = this.disclosedTerms.get(this.groundTruth.durable(member).memberId) ?? 0;
+    const shown = this.disclosedTerms.get(this.truth.durable(member).memberId) ?? 0;
     if (term < shown)
       this.fail(
         "I8",
@@ -359,16 +356,16 @@ export class InvariantChecker {
   /** I8, I9: called when a member starts replicating from the leader of `term`. */
   checkReplicationStart(member: string, leader: string, term: number): void {
     this.checkCount++;
-    if (term < this.groundTruth.durable(member).term)
+    if (term < this.truth.durable(member).term)
       this.fail("I8", `${member} resumes receiving from term ${term}`);
-    const [mysqld, source] = [this.groundTruth.mysqld(member), this.groundTruth.mysqld(leader)];
+    const [mysqld, source] = [this.truth.mysqld(member), this.truth.mysqld(leader)];
     if (mysqld.semisync || !mysqld.superReadOnly) this.fail("I7", `${member} follows while it is not fenced`);
-    const { clusterId } = this.groundTruth.durable(member);
+    const { clusterId } = this.truth.durable(member);
     const win = this.electionWins.find((one) => one.clusterId === clusterId && one.term === term);
     if (win?.member !== leader)
       this.fail("I8", `${member} follows ${leader} in term ${term}, won by ${win?.member}`);
     // The leader has lost its data since the election.
-    if (this.groundTruth.durable(leader).memberId !== win.memberId || source.volume.wasEmptied) return;
+    if (this.truth.durable(leader).memberId !== win.memberId || source.volume.wasEmptied) return;
     const theirs = new Set(source.volume.binlog);
     for (const tx of mysqld.received.byGtid.values())
       if (!win.received.hasTransaction(tx) && !theirs.has(tx))
@@ -379,9 +376,9 @@ export class InvariantChecker {
   checkServingPrimary(member: string): void {
     this.checkCount++;
     const { term, clusterId } = this.writableTermByMember.get(member) ?? { ...NONE, clusterId: "" };
-    if (this.groundTruth.clocksJumped()) return;
-    const late = this.groundTruth.now() - this.groundTruth.leaseUntil(member);
-    if (late > this.groundTruth.fenceMs)
+    if (this.truth.clocksJumped()) return;
+    const late = this.truth.now() - this.truth.leaseUntil(member);
+    if (late > this.truth.fenceMs)
       this.fail("I7", `${member} serves ${late.toFixed(0)} ms after its lease expired (term ${term})`);
     const newest = this.newestByCluster.get(clusterId) ?? NONE;
     if (term < newest.term)
@@ -390,20 +387,20 @@ export class InvariantChecker {
 
   /** I10: in a settled cluster all members are equal and have every acknowledged commit. */
   checkSettledCluster(members: readonly string[], leader: string): void {
-    const reference = this.groundTruth.mysqld(leader).received;
+    const reference = this.truth.mysqld(leader).received;
     const gone = this.acknowledgedCommits.filter(
-      ({ tx, clusterId }) => clusterId === this.groundTruth.clusterId() && !reference.hasTransaction(tx),
+      ({ tx, clusterId }) => clusterId === this.truth.clusterId() && !reference.hasTransaction(tx),
     );
     this.lostCommits = gone.length;
     for (const { tx, member, memberId, isLossy } of gone) {
       if (!isLossy) this.fail("I1", `${tx.gtid}, acknowledged on ${member}, is missing after settling`);
       // A member that was removed together with its volume has nothing left to report.
-      const hasVolume = this.groundTruth.durable(member).memberId === memberId;
-      if (hasVolume && !this.groundTruth.isReportedDiscarded(tx))
+      const hasVolume = this.truth.durable(member).memberId === memberId;
+      if (hasVolume && !this.truth.isReportedDiscarded(tx))
         this.fail("I1", `${tx.gtid}, acknowledged on ${member}, was lost, but no event reports it`);
     }
     for (const member of members) {
-      const { received } = this.groundTruth.mysqld(member);
+      const { received } = this.truth.mysqld(member);
       const extra = [...received.byGtid.values()].find((tx) => !reference.hasTransaction(tx));
       if (extra !== undefined)
         this.fail(
@@ -420,7 +417,7 @@ export class InvariantChecker {
   private checkExecutionOrder(member: string, leader: string): void {
     // A write on a replica that is elected before it is noticed reaches the other members later.
     const listOrdered = (name: string) =>
-      this.groundTruth.mysqld(name).volume.binlog.filter(({ kind }) => kind !== "foreign");
+      this.truth.mysqld(name).volume.binlog.filter(({ kind }) => kind !== "foreign");
     const history = listOrdered(leader);
     const misplaced = listOrdered(member).find((tx, at) => tx !== history[at]);
     if (misplaced !== undefined) this.fail("I10", `${member} executed ${misplaced.gtid} out of order`);

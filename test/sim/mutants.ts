@@ -47,13 +47,8 @@ function comparesByCount(state: RaftState, event: RaftEvent): readonly [RaftStat
   if (event.type === "receivedRead")
     return [{ ...state, preVotes: state.preVotes.map((request) => inflateStanding(request, event)) }, event];
   if (event.type !== "receiverStopped" || state.pendingVote === undefined) return [state, event];
-  return [
-    {
-      ...state,
-      pendingVote: { ...state.pendingVote, request: inflateStanding(state.pendingVote.request, event) },
-    },
-    event,
-  ];
+  const request = inflateStanding(state.pendingVote.request, event);
+  return [{ ...state, pendingVote: { ...state.pendingVote, request } }, event];
 }
 
 /**
@@ -254,11 +249,8 @@ export interface MutantDetection {
 }
 
 /** Finds the first seed that fails with the mutant and passes without it. */
-export function detectMutant({
-  options,
-  scenario,
-  expectedViolation,
-}: RaftMutant): MutantDetection | undefined {
+export function detectMutant(mutant: RaftMutant): MutantDetection | undefined {
+  const { options, scenario, expectedViolation } = mutant;
   const fails = (seed: number, how: RaftMutant["options"]): string | undefined =>
     scenario === undefined
       ? runFaultSchedule(seed, how).failure

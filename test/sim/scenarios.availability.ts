@@ -26,13 +26,8 @@ export function simulateDefaultCluster(options: Options) {
   return cluster;
 }
 
-function requireWithin(
-  sim: ClusterSimulation,
-  limitMs: number,
-  what: string,
-  condition: () => boolean,
-): void {
-  if (!sim.tryRunUntil(limitMs, condition))
+function requireWithin(sim: ClusterSimulation, limitMs: number, what: string, isMet: () => boolean): void {
+  if (!sim.tryRunUntil(limitMs, isMet))
     throw new Error(`availability: not within ${limitMs} ms: ${what} (${sim.describe()})`);
 }
 
@@ -147,12 +142,8 @@ const replacedWithin =
   (options) => {
     const { sim, leader } = simulateDefaultCluster(options);
     inject(sim, leader);
-    requireWithin(
-      sim,
-      limitMs,
-      "another member opens",
-      () => sim.checker.newestWritableTerm.member !== leader.name,
-    );
+    const isReplaced = (): boolean => sim.checker.newestWritableTerm.member !== leader.name;
+    requireWithin(sim, limitMs, "another member opens", isReplaced);
     healAndSettleSimulation(sim);
     requireNoClone(sim);
   };

@@ -65,19 +65,14 @@ export function decideGroupBootstrap(input: GroupBootstrapInput): GroupAction {
 }
 
 /** Returns the members needed for the cluster's first bootstrap, or the reason why it cannot happen. */
-function findInitialMembers({
-  ownReport,
-  peerReports,
-  desired,
-}: GroupBootstrapInput): readonly MemberId[] | string {
+function findInitialMembers(input: GroupBootstrapInput): readonly MemberId[] | string {
+  const { ownReport, peerReports, desired } = input;
   if (desired.initialised)
     return "all reachable members have empty volumes; waiting for a member that has the cluster's data";
-  const reportingMembers = [ownReport, ...peerReports].map(({ from }) => from);
-  const missing = desired.members.filter(
-    (name) => !reportingMembers.some((id) => getInstanceName(id) === name),
-  );
+  const reporting = [ownReport, ...peerReports].map(({ from }) => from);
+  const missing = desired.members.filter((name) => !reporting.some((id) => getInstanceName(id) === name));
   if (missing.length > 0) return `waiting for ${missing.join(", ")} to form the new cluster`;
-  return reportingMembers.filter((id) => desired.members.includes(getInstanceName(id)));
+  return reporting.filter((id) => desired.members.includes(getInstanceName(id)));
 }
 
 function describeUnsettledMembers(

@@ -76,9 +76,8 @@ function isNextToRejoin(
   { ownReport, peerReports, now }: GroupDecisionInput,
   { members }: DesiredGroupState,
 ): boolean {
-  const inside = [ownReport, ...filterRecentReports(peerReports, now)].filter(
-    ({ standing }) => standing === "in",
-  );
+  const reports = [ownReport, ...filterRecentReports(peerReports, now)];
+  const inside = reports.filter(({ standing }) => standing === "in");
   if (ownReport.isOutdated !== true || members.length < 2 || inside.length < members.length) return false;
   const outdated = inside.filter(({ isOutdated }) => isOutdated === true).map(({ from }) => from);
   const replicas = outdated.filter((id) => id !== ownReport.primary).sort();
@@ -98,14 +97,12 @@ function leaveOrWait(
 ): GroupAction {
   if (expelled)
     return { do: "leave", reason: "leaving the group because this member was expelled or cannot reach it" };
-  const outside = filterRecentReports(peerReports, now).filter(
-    ({ standing }) => standing === "out" || standing === "lost",
-  );
-  const reportingMembers = [ownReport, ...outside].map(({ from }) => from);
+  const recent = filterRecentReports(peerReports, now);
+  const outside = recent.filter(({ standing }) => standing === "out" || standing === "lost");
+  const ids = [ownReport, ...outside].map(({ from }) => from);
   const isOver =
-    outside.some(({ standing }) => standing === "out") &&
-    isMajorityOfDesiredMembers(reportingMembers, wanted);
-  if (isOver && !filterRecentReports(peerReports, now).some(({ standing }) => standing === "in"))
+    outside.some(({ standing }) => standing === "out") && isMajorityOfDesiredMembers(ids, wanted);
+  if (isOver && !recent.some(({ standing }) => standing === "in"))
     return { do: "leave", reason: "leaving the group because a majority of members is no longer in it" };
   return { do: "close", reason: "rejecting clients because a majority of the group is unreachable" };
 }

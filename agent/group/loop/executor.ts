@@ -41,7 +41,6 @@ export class GroupActionExecutor {
       this.startStep(step, work);
   }
 
-  /** Resolves when no step is in progress. */
   async waitUntilIdle(): Promise<void> {
     while (this.runningStep !== undefined) await this.runningStep;
   }
@@ -50,9 +49,9 @@ export class GroupActionExecutor {
    * Starts a step without awaiting it. A failure is reported and followed by a backoff, so that repairs do
    * not thrash.
    */
-  startStep(runningStep: string, work: () => Promise<void>): void {
+  startStep(step: string, work: () => Promise<void>): void {
     const { clock, log } = this.store.ports;
-    this.store.set({ runningStep });
+    this.store.set({ runningStep: step });
     const ended = (stepError?: string): void => {
       this.runningStep = undefined;
       this.store.set({ runningStep: undefined, stepError });
@@ -63,14 +62,11 @@ export class GroupActionExecutor {
         ended();
       },
       (error: unknown) => {
-        const count = this.lastFailure.step === runningStep ? this.lastFailure.count : 0;
+        const count = this.lastFailure.step === step ? this.lastFailure.count : 0;
         const pauseMs = computeBackoffMs(RETRY_BACKOFF, count);
-        this.lastFailure = { step: runningStep, count: count + 1, retryAt: clock.now() + pauseMs };
-        log.warn(
-          { doing: runningStep, error: getErrorMessage(error), pauseMs },
-          "a Group Replication step failed",
-        );
-        ended(`${runningStep}: ${getErrorMessage(error)}`);
+        this.lastFailure = { step, count: count + 1, retryAt: clock.now() + pauseMs };
+        log.warn({ doing: step, error: getErrorMessage(error), pauseMs }, "a Group Replication step failed");
+        ended(`${step}: ${getErrorMessage(error)}`);
       },
     );
   }
@@ -152,17 +148,15 @@ export class GroupActionExecutor {
 
   private async join(): Promise<void> {
     const { state, ports } = this.store;
-    const inside = filterRecentReports(state.peerReports, ports.clock.now()).filter(
-      ({ standing }) => standing === "in",
-    );
+    const recent = filterRecentReports(state.peerReports, ports.clock.now());
+    const inside = recent.filter(({ standing }) => standing === "in");
     const forceClone = needsCloneToJoin(buildGroupPeerReport(state).has, inside);
     this.bootstrapCause = undefined;
     const donor = forceClone ? selectIntactDonor(inside) : undefined;
     await this.store.save({ ...this.store.getClusterIdToAdopt(), cloning: forceClone, abstain: false });
     if (donor !== undefined) return ports.mysqld.cloneFrom(donor); // The member joins after the restart.
-    await ports.mysqld.join(
-      this.buildJoinSettings({ forceClone, isMultiPrimary: inside.some(({ isMulti }) => isMulti) }),
-    );
+    const isMultiPrimary = inside.some(({ isMulti }) => isMulti);
+    await ports.mysqld.join(this.buildJoinSettings({ forceClone, isMultiPrimary }));
   }
 
   private buildJoinSettings(
@@ -266,16 +260,12 @@ export class GroupActionExecutor {
       this.attempt("close", () => this.close());
   }
 
-  private keepLeading(
-    writerSettings: MultiPrimarySettings | undefined,
-    { isMultiPrimary }: DesiredGroupCluster,
-  ): void {
+  private keepLeading(writerSettings: MultiPrimarySettings | undefined, desired: DesiredGroupCluster): void {
+    const { isMultiPrimary } = desired;
     const { observation, clientAdmission } = this.store.state;
     const { mysqld } = this.store.ports;
-    if (
-      clientAdmission?.writerSettings?.autoIncrementOffset !== writerSettings?.autoIncrementOffset ||
-      observation?.offline === true
-    )
+    const currentOffset = clientAdmission?.writerSettings?.autoIncrementOffset;
+    if (currentOffset !== writerSettings?.autoIncrementOffset || observation?.offline === true)
       return this.attempt("reopen", async () => {
         await mysqld.reopen(writerSettings);
         this.store.set({ clientAdmission: { writerSettings } });

@@ -18,7 +18,6 @@ import {
   getLastKnownGroup,
   findMemberByServerUuid,
   type GroupMemberState,
-  type ReceivedGroupMessage,
 } from "./state";
 import { selectGroupSwitchoverTarget, shouldWaitForSuccessor } from "./switchoverTarget";
 
@@ -83,15 +82,9 @@ export class GroupMemberLoop {
       this.store.set({ leadership: "ending" });
     // The group lists an exited mysqld for a few seconds, and would reject its replacement during that time.
     const serverUuid = report.serverUuid ?? before?.serverUuid;
-    const received: ReceivedGroupMessage = {
-      ...report,
-      serverUuid,
-      receivedAt,
-      changedAt: hasChanged ? receivedAt : before.changedAt,
-    };
-    this.store.set({
-      peerReports: [...this.state.peerReports.filter(({ from }) => from !== report.from), received],
-    });
+    const changedAt = hasChanged ? receivedAt : before.changedAt;
+    const others = this.state.peerReports.filter(({ from }) => from !== report.from);
+    this.store.set({ peerReports: [...others, { ...report, serverUuid, receivedAt, changedAt }] });
   }
 
   /** `to` is a member ID. @throws Error if a switchover is not possible now. */
@@ -175,10 +168,8 @@ export class GroupMemberLoop {
     if (desired !== undefined) await this.persistState(desired);
     this.sendReportIfDue();
     this.executor.unblockPromotion();
-    if (
-      this.state.runningStep === "join" &&
-      hasGroupDissolved(this.state.peerReports, this.ports.clock.now())
-    )
+    const { runningStep, peerReports } = this.state;
+    if (runningStep === "join" && hasGroupDissolved(peerReports, this.ports.clock.now()))
       await this.ports.mysqld.abortJoin();
     if (this.state.isShuttingDown || desired === undefined || !isIdle || !this.executor.isIdle) return;
     if (this.state.mysqld === "down") return this.executor.startMysqld();
@@ -190,13 +181,8 @@ export class GroupMemberLoop {
   private decide(desired: DesiredGroupCluster): GroupAction {
     const { peerReports, observation } = this.state;
     const now = this.ports.clock.now();
-    return decideGroupAction({
-      ownReport: buildGroupPeerReport(this.state),
-      peerReports,
-      desired,
-      now,
-      expelled: observation?.isExpelled,
-    });
+    const ownReport = buildGroupPeerReport(this.state);
+    return decideGroupAction({ ownReport, peerReports, desired, now, expelled: observation?.isExpelled });
   }
 
   /** If mysqld does not respond, its state is assumed unchanged. An exit is reported separately. */
@@ -209,14 +195,8 @@ export class GroupMemberLoop {
     const { lagMs = 0, lagCause, needsAccountProvisioning, corruption } = mysqld.snapshot();
     const isElected = isAwaitingPromotion({ ...this.state, observation, lagMs }, clock.now());
     const electedAt = isElected ? (this.state.electedAt ?? clock.now()) : undefined;
-    this.store.set({
-      observation,
-      isOutdated,
-      lagMs,
-      lagCause,
-      electedAt,
-      isCorrupt: corruption !== undefined,
-    });
+    const isCorrupt = corruption !== undefined;
+    this.store.set({ observation, isOutdated, lagMs, lagCause, electedAt, isCorrupt });
     // This applies only to a sole first member. In a larger group, account changes wait until no member is
     // joining.
     const isReady = this.state.leadership === "open" && needsAccountProvisioning !== true;

@@ -103,21 +103,15 @@ export function isGroupModeSettled(state: GroupMemberState): boolean {
 }
 
 /** Checks whether clients may write to this member, whether or not it is the leader. */
-export function acceptsClientWrites({
-  observation,
-  clientAdmission,
-  isShuttingDown,
-}: GroupMemberState): boolean {
+export function acceptsClientWrites(state: GroupMemberState): boolean {
+  const { observation, clientAdmission, isShuttingDown } = state;
   if (observation?.memberState !== "in" || observation.offline || observation.readOnly) return false;
   return !isShuttingDown && clientAdmission?.writerSettings?.readOnly !== true;
 }
 
 /** A member counts as joining even before MySQL lists it. */
-function getMembershipState({
-  mysqld,
-  observation,
-  runningStep,
-}: GroupMemberState): GroupMemberReport["standing"] {
+function getMembershipState(state: GroupMemberState): GroupMemberReport["standing"] {
+  const { mysqld, observation, runningStep } = state;
   if (mysqld !== "running" || observation === undefined) return "down";
   return observation.memberState === "out" && (runningStep === GROUP_STEP.bootstrap || runningStep === "join")
     ? "joins"
@@ -145,17 +139,11 @@ type ReportFlags = Pick<GroupMemberReport, "isOutdated" | "isBusy" | "isCopying"
  * `abstain` means that the data was lost rather than discarded, so it may have had the only copy of the last
  * commits.
  */
-const buildReportFlags = ({
-  isOutdated,
-  isBusy,
-  isCorrupt,
-  durable,
-  runningStep,
-}: GroupMemberState): ReportFlags => ({
-  ...(isOutdated && { isOutdated }),
-  ...(isCorrupt && { isCorrupt }),
-  ...((isBusy || runningStep === "switch mode") && { isBusy: true }),
-  ...(durable.cloning && !durable.abstain && { isCopying: true }),
+const buildReportFlags = (state: GroupMemberState): ReportFlags => ({
+  ...(state.isOutdated && { isOutdated: true }),
+  ...(state.isCorrupt && { isCorrupt: true }),
+  ...((state.isBusy || state.runningStep === "switch mode") && { isBusy: true }),
+  ...(state.durable.cloning && !state.durable.abstain && { isCopying: true }),
 });
 
 export function buildGroupPeerReport(state: GroupMemberState): GroupMemberReport {

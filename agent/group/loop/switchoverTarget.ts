@@ -13,12 +13,9 @@ const listPeersByLag = ({ peerReports }: GroupMemberState, now: number): readonl
     .sort((a, b) => Number(a.isCorrupt ?? false) - Number(b.isCorrupt ?? false) || a.lagMs - b.lagMs);
 
 /** In multi-primary mode a switchover only updates the leader row, which MySQL does not restrict. */
-const findObstacle = (
-  { observation }: GroupMemberState,
-  { serverUuid }: ReceivedGroupMessage,
-): string | undefined =>
+const findObstacle = ({ observation }: GroupMemberState, peer: ReceivedGroupMessage): string | undefined =>
   observation?.isMultiPrimary === false
-    ? findPrimaryChangeObstacle(observation.members, serverUuid)
+    ? findPrimaryChangeObstacle(observation.members, peer.serverUuid)
     : undefined;
 
 const describeExcessLag = ({ from, lagMs }: ReceivedGroupMessage): string | undefined =>

@@ -143,11 +143,7 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
     return true;
   }
 
-  async start({
-    mayStartEmpty,
-  }: {
-    readonly mayStartEmpty: boolean;
-  }): Promise<{ readonly wasCloned: boolean }> {
+  async start({ mayStartEmpty }: { readonly mayStartEmpty: boolean }): ReturnType<GroupMysqldPort["start"]> {
     if ((await this.server.readProcessState()).kind === "serve") {
       await this.server.withoutExitReports(() => resumeMysqldStartup(this.server, () => this.stopGroup()));
       this.optionManager.set();
@@ -203,9 +199,8 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
   }
 
   private async readLeaderRow(purpose: string, limitMs: number): Promise<GroupLeaderRow> {
-    return parseLeaderRow(
-      (await this.server.session(purpose).batch([EVENTUAL_CONSISTENCY_SQL, READ_LEADER_ROW_SQL], limitMs))[1],
-    );
+    const statements = [EVENTUAL_CONSISTENCY_SQL, READ_LEADER_ROW_SQL];
+    return parseLeaderRow((await this.server.session(purpose).batch(statements, limitMs))[1]);
   }
 
   async bootstrapGroup(joinSettings: GroupJoinSettings): Promise<void> {
@@ -232,15 +227,11 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
     await this.server.kill();
   }
 
-  private async prepare(joinSettings: GroupJoinSettings): Promise<void> {
+  private async prepare(settings: GroupJoinSettings): Promise<void> {
     this.leaderRow = undefined;
-    await runUnloggedOnFencedServer(this.server, [
-      buildGroupGrantSql(getReplicationAccount(await this.options.secrets())),
-    ]);
-    const statements = [
-      ...buildGroupSettingsSql(joinSettings),
-      buildSetConsistencySql(joinSettings.consistency),
-    ];
+    const account = getReplicationAccount(await this.options.secrets());
+    await runUnloggedOnFencedServer(this.server, [buildGroupGrantSql(account)]);
+    const statements = [...buildGroupSettingsSql(settings), buildSetConsistencySql(settings.consistency)];
     await this.server.session("group").batch(statements, QUERY_TIMEOUT_MS);
   }
 
@@ -299,9 +290,8 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
   ): Promise<LeadershipEpoch> {
     const session = this.server.session("open");
     // Clients are accepted only after this member has applied all earlier commits.
-    const now = parseLeaderRow(
-      (await session.batch([BEFORE_CONSISTENCY_SQL, READ_LEADER_ROW_SQL], START_TIMEOUT_MS))[1],
-    );
+    const [, rows] = await session.batch([BEFORE_CONSISTENCY_SQL, READ_LEADER_ROW_SQL], START_TIMEOUT_MS);
+    const now = parseLeaderRow(rows);
     const from = expectedRow ?? now;
     const epoch = Math.max(above, from.epoch) + 1;
     await this.updateLeaderRow(from, { epoch, holder: self });
@@ -357,10 +347,8 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
 
   async reopen(writerSettings?: MultiPrimarySettings): Promise<void> {
     await closeMysqldToClients(this.server, "fence", this.server.limits.readOnlyTimeoutMs);
-    await this.admitClients(
-      writerSettings,
-      this.site.blocksWrites ? [] : [buildSetReadOnlySql(this.server.openedReadOnly)],
-    );
+    const statements = this.site.blocksWrites ? [] : [buildSetReadOnlySql(this.server.openedReadOnly)];
+    await this.admitClients(writerSettings, statements);
   }
 
   private async admitClients(
@@ -392,10 +380,8 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
 
   async acceptClients(writerSettings?: MultiPrimarySettings): Promise<void> {
     await this.endLeadership();
-    await this.admitClients(
-      writerSettings,
-      writerSettings ? [buildSetReadOnlySql(writerSettings.readOnly)] : [],
-    );
+    const statements = writerSettings ? [buildSetReadOnlySql(writerSettings.readOnly)] : [];
+    await this.admitClients(writerSettings, statements);
   }
 
   async close({ tookWrites = false } = {}): Promise<void> {

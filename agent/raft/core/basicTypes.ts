@@ -72,7 +72,6 @@ export interface DurableRaftState {
   readonly term: RaftTerm;
   readonly vote?: MemberId;
   readonly config?: RaftConfiguration;
-  /** The last term this member won. */
   readonly lastWonTerm: RaftTerm;
   /**
    * The member has not followed a leader since it last won, so its binary log may end in unacknowledged

@@ -91,9 +91,17 @@ export function setRequiredAcks(state: RaftState, requiredAcks: number): RaftSte
 }
 
 export function enterChangeStage(state: RaftState, change: ConfigurationChange): RaftStepResult {
-  return state.role.role === "leader"
-    ? withoutActions({ ...state, role: { ...state.role, change } })
-    : withoutActions(state);
+  return withoutActions(state.role.role === "leader" ? { ...state, role: { ...state.role, change } } : state);
+}
+
+/** Enters the change's next stage, whose timeout starts now. */
+export function advanceChange(
+  state: RaftState,
+  change: ConfigurationChange,
+  stage: ConfigurationChange["stage"],
+  { now }: RaftStepInput,
+): RaftStepResult {
+  return enterChangeStage(state, { ...change, stage, stageStartedAt: now });
 }
 
 export const finishConfigChange = (state: RaftState): RaftStepResult =>
@@ -121,11 +129,10 @@ export function raiseRequiredAcks(
   state: RaftState,
   { pendingMarkers }: LeaderRole,
   { change, requiredAcks }: { readonly change: ConfigurationChange; readonly requiredAcks: number },
-  { now: stageStartedAt }: RaftStepInput,
+  input: RaftStepInput,
 ): RaftStepResult {
   if (pendingMarkers > 0) return withoutActions(state);
-  return chainSteps(
-    enterChangeStage(state, { ...change, stage: CHANGE_STAGE.raisingAcks, stageStartedAt }),
-    (current) => setRequiredAcks(current, requiredAcks),
+  return chainSteps(advanceChange(state, change, CHANGE_STAGE.raisingAcks, input), (current) =>
+    setRequiredAcks(current, requiredAcks),
   );
 }

@@ -40,18 +40,12 @@ const BACKOFF_RESET_MS = 60_000;
 export const NEEDS_CLONE = { abstain: true, cloning: true, recoverable: undefined } as const;
 
 /** Extracts what a follower needs in order to compare its data with the leader's. */
-export const getElectedLeaderInfo = ({
-  from,
-  electedSet,
-  serverUuid,
-  clusterId,
-  term,
-}: HeartbeatMessage): ElectedLeaderInfo => ({
-  leader: from,
-  electedSet,
-  leaderUuid: serverUuid,
-  clusterId,
-  markers: buildMarkerGtidRange(clusterId, term),
+export const getElectedLeaderInfo = (heartbeat: HeartbeatMessage): ElectedLeaderInfo => ({
+  leader: heartbeat.from,
+  electedSet: heartbeat.electedSet,
+  leaderUuid: heartbeat.serverUuid,
+  clusterId: heartbeat.clusterId,
+  markers: buildMarkerGtidRange(heartbeat.clusterId, heartbeat.term),
 });
 
 /**

@@ -6,6 +6,7 @@
 import {
   finishConfigChange,
   enterChangeStage,
+  advanceChange,
   abandonConfigChange,
   countMarkerHolders,
   installConfiguration,
@@ -90,21 +91,12 @@ export function continueEnablingSemiSync(
   if (role.requiredAcks !== requiredAcks)
     return raiseRequiredAcks(state, role, { change, requiredAcks }, input);
   if (change.stage === CHANGE_STAGE.raisingAcks)
-    return enterChangeStage(state, {
-      ...change,
-      stage: CHANGE_STAGE.awaitingMarker,
-      marker: undefined,
-      stageStartedAt: input.now,
-    });
+    return advanceChange(state, { ...change, marker: undefined }, CHANGE_STAGE.awaitingMarker, input);
   if (change.marker === undefined) return writeChangeMarker(state, change, input);
   return countMarkerHolders(state, change, listOtherDataVoters(state, config)) < requiredAcks
     ? withoutActions(state)
     : chainSteps(installSemiSyncConfig(state, config, input), (current) =>
-        enterChangeStage(current, {
-          ...change,
-          stage: CHANGE_STAGE.persistingConfig,
-          stageStartedAt: input.now,
-        }),
+        advanceChange(current, change, CHANGE_STAGE.persistingConfig, input),
       );
 }
 

@@ -144,15 +144,8 @@ export function becomeCandidate(
       startedAt: input.now,
     };
     const next = resetElectionTimer({ ...current, role, pendingVote: undefined, preVotes: [] }, input);
-    return [
-      next,
-      [
-        startMysqldAction(next, {
-          name: "stopReceiver",
-          ...(transferVote && { awaitedGtids: transferVote.requiredGtids }),
-        }),
-      ],
-    ];
+    const awaited = transferVote && { awaitedGtids: transferVote.requiredGtids };
+    return [next, [startMysqldAction(next, { name: "stopReceiver", ...awaited })]];
   });
 }
 

@@ -111,14 +111,10 @@ function recordHeartbeat(
     promotionFailures: heartbeat.open ? undefined : state.promotionFailures,
     preVotes: [],
   };
+  const election = computeElectionDeadline(next, input);
   return withoutActions({
     ...next,
-    deadlines: {
-      ...state.deadlines,
-      hello,
-      leaderWait: undefined,
-      election: computeElectionDeadline(next, input),
-    },
+    deadlines: { ...state.deadlines, hello, leaderWait: undefined, election },
   });
 }
 

@@ -207,9 +207,6 @@ export function onLeaseDeadline(state: RaftState, input: RaftStepInput): RaftSte
       withDeadlines({ ...state, role: { ...role, isSuspended: true } }, { lease: resumeBy }),
       role.isSuspended === true ? [] : [{ do: "suspend" }], // I7
     ];
-  return stepDownAndTransferLeadership(
-    state,
-    { cause: "stalled", reason: "a majority of voters did not respond to heartbeats in time" },
-    input,
-  );
+  const reason = "a majority of voters did not respond to heartbeats in time";
+  return stepDownAndTransferLeadership(state, { cause: "stalled", reason }, input);
 }

@@ -22,6 +22,7 @@ import { stopRemovedVoterAcks, listUnconfirmedRemovals } from "./stopAcknowledgi
 import {
   finishConfigChange,
   enterChangeStage,
+  advanceChange,
   abandonConfigChange,
   countMarkerHolders,
   installConfiguration,
@@ -31,7 +32,7 @@ import {
   withoutConfigChange,
 } from "./changeSteps";
 import { reconcileCommitMode, continueEnablingSemiSync } from "./commitMode";
-import { chainSteps, listDataVoters, withoutActions } from "./state";
+import { announceEvent, chainSteps, listDataVoters, withoutActions } from "./state";
 import { computeActionRetryDelayMs } from "./timing";
 import { switchOverToIntendedVoter } from "./transfer";
 import { listVotersInOtherZones, isLastRequiredRemoteVoter, listPendingAckRestrictions } from "./zones";
@@ -72,11 +73,8 @@ const RECONFIGURABLE_PHASES: ReadonlySet<LeaderRole["phase"]> = new Set([
 function proceed(state: RaftState, input: RaftStepInput): RaftStepResult {
   const { role, durable } = state;
   if (role.role !== "leader" || durable.config === undefined) return withoutActions(state);
-  if (
-    role.requiredAcks === undefined ||
-    (role.pausedUntil ?? -Infinity) > input.now ||
-    !isConfigPersistedByQuorum(state)
-  )
+  const isPaused = (role.pausedUntil ?? -Infinity) > input.now;
+  if (role.requiredAcks === undefined || isPaused || !isConfigPersistedByQuorum(state))
     return withoutActions(state);
   const { config } = durable;
   // I7: no further voter change may start while the lease depends on a removed voter. Its promise will
@@ -216,18 +214,9 @@ function continueAddition(
     return raiseRequiredAcks(state, role, { change, requiredAcks: next.k }, input);
   // The marker must be written after k is raised. Otherwise some commits could have too few acknowledgements.
   if (change.stage === CHANGE_STAGE.raisingAcks)
-    return enterChangeStage(state, {
-      ...change,
-      stage: CHANGE_STAGE.awaitingMarker,
-      marker: undefined,
-      stageStartedAt: input.now,
-    });
+    return advanceChange(state, { ...change, marker: undefined }, CHANGE_STAGE.awaitingMarker, input);
   if (change.stage === CHANGE_STAGE.catchingUp)
-    return enterChangeStage(state, {
-      ...change,
-      stage: CHANGE_STAGE.awaitingMarker,
-      stageStartedAt: input.now,
-    });
+    return advanceChange(state, change, CHANGE_STAGE.awaitingMarker, input);
   if (!needsMarker(state, nonVoter, next)) return addVoter(state, nonVoter, next, input);
   if (change.marker === undefined) return writeChangeMarker(state, change, input);
   return isMarkerReplicated(state, change, next, nonVoter)
@@ -239,8 +228,8 @@ function continueAddition(
 const needsMarker = (
   { durable }: RaftState,
   { dataless }: NonVotingMember,
-  { k }: RaftConfiguration,
-): boolean => !dataless || k > (durable.config?.k ?? 0);
+  next: RaftConfiguration,
+): boolean => !dataless || next.k > (durable.config?.k ?? 0);
 
 /**
  * Checks that the marker has reached the new k of the other data voters, including the new member if it has
@@ -279,10 +268,7 @@ function addVoter(
         stage: CHANGE_STAGE.persistingConfig,
         stageStartedAt: input.now,
       }),
-    (current) => [
-      current,
-      [{ do: "announce", event: { type: "MemberJoined", member: id, term: current.durable.term } }],
-    ],
+    (current) => [current, announceEvent({ type: "MemberJoined", member: id, term: current.durable.term })],
   );
 }
 
@@ -304,13 +290,9 @@ function removeVoter(state: RaftState, id: MemberId, input: RaftStepInput): Raft
   const removedVoters = dataless
     ? left
     : [...left.filter(({ member }) => member !== id), { member: id, address }];
+  const next = { ...rest, version: config.version + 1, k };
   return chainSteps(
-    installConfiguration(
-      { ...state, nonVoters },
-      { ...rest, version: config.version + 1, k },
-      input,
-      removedVoters,
-    ),
+    installConfiguration({ ...state, nonVoters }, next, input, removedVoters),
     (current) =>
       enterChangeStage(current, {
         kind: "remove",
@@ -318,10 +300,7 @@ function removeVoter(state: RaftState, id: MemberId, input: RaftStepInput): Raft
         stage: CHANGE_STAGE.persistingConfig,
         stageStartedAt: input.now,
       }),
-    (current) => [
-      current,
-      [{ do: "announce", event: { type: "MemberRemoved", member: id, term: current.durable.term } }],
-    ],
+    (current) => [current, announceEvent({ type: "MemberRemoved", member: id, term: current.durable.term })],
   );
 }
 
@@ -341,23 +320,14 @@ function continueRemoval(
   switch (change.stage) {
     case CHANGE_STAGE.persistingConfig:
       if (targetAcks === 0) return finishRemoval(state, config);
-      return enterChangeStage(state, {
-        ...change,
-        stage: CHANGE_STAGE.stoppingAcks,
-        stageStartedAt: input.now,
-      });
+      return advanceChange(state, change, CHANGE_STAGE.stoppingAcks, input);
     case CHANGE_STAGE.stoppingAcks:
       if (
         listUnconfirmedRemovals(state).length > 0 ||
         listPendingAckRestrictions(state, input.now).length > 0
       )
         return withoutActions(state);
-      return enterChangeStage(state, {
-        ...change,
-        stage: CHANGE_STAGE.awaitingMarker,
-        marker: undefined,
-        stageStartedAt: input.now,
-      });
+      return advanceChange(state, { ...change, marker: undefined }, CHANGE_STAGE.awaitingMarker, input);
     case CHANGE_STAGE.awaitingMarker: {
       if (change.marker === undefined) return writeChangeMarker(state, change, input);
       const others = listDataVoters(config).filter((id) => id !== memberId);
@@ -370,12 +340,7 @@ function continueRemoval(
       if (config.k === targetAcks) return finishRemoval(state, config);
       return chainSteps(
         installConfiguration(state, { ...config, version: config.version + 1, k: targetAcks }, input),
-        (current) =>
-          enterChangeStage(current, {
-            ...change,
-            stage: CHANGE_STAGE.loweringAcks,
-            stageStartedAt: input.now,
-          }),
+        (current) => advanceChange(current, change, CHANGE_STAGE.loweringAcks, input),
       );
     }
     default:
@@ -403,13 +368,8 @@ function withVoter({ durable }: RaftState, { id, dataless }: NonVotingMember): R
   if (config === undefined) throw new Error("bug: a leader without a configuration");
   const voters = [...config.voters, id];
   const witnesses = dataless ? [...config.witnesses, id] : config.witnesses;
-  return {
-    ...config,
-    version: config.version + 1,
-    voters,
-    witnesses,
-    k: computeRequiredAcks({ ...config, voters, witnesses }),
-  };
+  const k = computeRequiredAcks({ ...config, voters, witnesses });
+  return { ...config, version: config.version + 1, voters, witnesses, k };
 }
 
 // -------------------------------------------------------------- results of mysqld actions

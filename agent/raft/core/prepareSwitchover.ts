@@ -82,13 +82,8 @@ export function announceSwitchoverPreparation(
   role: LeaderRole,
   input: RaftStepInput,
 ): RaftStepResult {
-  return sendHeartbeats(
-    withDeadlines(
-      { ...state, role },
-      { switchoverPreparation: input.now + SWITCHOVER_PREPARATION_TIMEOUT_MS },
-    ),
-    input,
-  );
+  const switchoverPreparation = input.now + SWITCHOVER_PREPARATION_TIMEOUT_MS;
+  return sendHeartbeats(withDeadlines({ ...state, role }, { switchoverPreparation }), input);
 }
 
 /** Notifies the target once the other replicas have re-pointed to it. */
@@ -96,13 +91,9 @@ export function notifyTargetWhenRepointed(state: RaftState, input: RaftStepInput
   const { role } = state;
   if (role.role !== "leader" || role.pendingSwitchover === undefined || role.pendingSwitchover.isDue === true)
     return withoutActions(state);
-  const { pendingSwitchover, peers } = role;
-  return pendingSwitchover.members.every((id) => peers[id]?.repointTarget === pendingSwitchover.to)
-    ? announceSwitchoverPreparation(
-        state,
-        { ...role, pendingSwitchover: { ...pendingSwitchover, isDue: true } },
-        input,
-      )
+  const { pendingSwitchover: pending, peers } = role;
+  return pending.members.every((id) => peers[id]?.repointTarget === pending.to)
+    ? announceSwitchoverPreparation(state, { ...role, pendingSwitchover: { ...pending, isDue: true } }, input)
     : withoutActions(state);
 }
 

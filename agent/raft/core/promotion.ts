@@ -169,9 +169,7 @@ function onOpened(state: RaftState, input: RaftStepInput): RaftStepResult {
 }
 
 function enterPhase(state: RaftState, phase: LeaderPhase): RaftStepResult {
-  return state.role.role === "leader"
-    ? withoutActions({ ...state, role: { ...state.role, phase } })
-    : withoutActions(state);
+  return withoutActions(state.role.role === "leader" ? { ...state, role: { ...state.role, phase } } : state);
 }
 
 /** A half-finished promotion must accept no clients, so the leader steps down and another member tries. */

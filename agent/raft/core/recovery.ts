@@ -100,11 +100,8 @@ function reconcileStoppedMysqld(state: RaftState, input: RaftStepInput): RaftSte
         )
       : withoutActions(state); // Retried on the next heartbeat or election timeout.
   if (isVoter(state) && listVoters(state).length === 1) return startMysqldWithTail(state);
-  return withoutActions(
-    withDeadlines(state, {
-      leaderWait: state.deadlines.leaderWait ?? computeLeaderWaitDeadline(state, input),
-    }),
-  );
+  const leaderWait = state.deadlines.leaderWait ?? computeLeaderWaitDeadline(state, input);
+  return withoutActions(withDeadlines(state, { leaderWait }));
 }
 
 /**
@@ -202,9 +199,7 @@ const shouldRebuildAutomatically = (
 // -------------------------------------------------------------- mysqld's own events
 
 export function onMysqldReady(state: RaftState, received: string, serverUuid: string): RaftStepResult {
-  const uuids = [
-    ...new Set([...state.durable.serverUuids.filter((uuid) => uuid !== serverUuid), serverUuid]),
-  ];
+  const uuids = [...new Set([...state.durable.serverUuids.filter((id) => id !== serverUuid), serverUuid])];
   // During a rewind or clone, mysqld may be used only once that action has finished.
   const mysqld = state.mysqld === "starting" ? "running" : state.mysqld;
   const ready: RaftState = { ...state, mysqld, received, serverUuid, dataLost: false, startError: undefined };
@@ -379,10 +374,8 @@ export function onFollowerActionFailed(
   } as const;
   if (state.mysqld !== phases[failed]) return withoutActions(state); // Superseded by another action.
   const failures = state.failures + 1;
-  const next = withDeadlines(
-    { ...state, failures },
-    { retry: input.now + computeActionRetryDelayMs(failures) },
-  );
+  const retry = input.now + computeActionRetryDelayMs(failures);
+  const next = withDeadlines({ ...state, failures }, { retry });
   if (failed !== "follow") return withoutActions({ ...next, mysqld: "down" });
   return withoutActions(
     next.role.role === "follower" ? { ...next, role: { ...next.role, followStatus: "no" } } : next,
@@ -401,12 +394,8 @@ export function onDataLost(state: RaftState, input: RaftStepInput): RaftStepResu
   if (config === undefined || !isEqualAsJson(listDataVoters(config), [memberId]))
     return persistState(down, NEEDS_CLONE);
   const failures = state.failures + 1;
-  return withoutActions(
-    withDeadlines(
-      { ...down, failures, dataLost: true },
-      { retry: input.now + computeActionRetryDelayMs(failures) },
-    ),
-  );
+  const retry = input.now + computeActionRetryDelayMs(failures);
+  return withoutActions(withDeadlines({ ...down, failures, dataLost: true }, { retry }));
 }
 
 // -------------------------------------------------------------- abstention
@@ -438,12 +427,9 @@ export function onMarkerReply(
   { term, marker, asked }: MarkerReply,
   input: RaftStepInput,
 ): RaftStepResult {
-  if (
-    state.role.role !== "follower" ||
-    term !== state.durable.term ||
-    state.role.markerRequestedAt === undefined
-  )
+  const { role, durable } = state;
+  if (role.role !== "follower" || term !== durable.term || role.markerRequestedAt === undefined)
     return withoutActions(state);
-  if (asked !== state.role.markerRequestedAt) return withoutActions(state);
-  return reconcileFollowerMysqld({ ...state, role: { ...state.role, marker } }, input);
+  if (asked !== role.markerRequestedAt) return withoutActions(state);
+  return reconcileFollowerMysqld({ ...state, role: { ...role, marker } }, input);
 }

@@ -161,20 +161,13 @@ function lacksLeaderlessQuorum(state: RaftState): boolean {
  */
 function probeForLeaderlessVoters(state: RaftState, { now }: RaftStepInput): RaftStepResult {
   const { term } = state.durable;
+  const candidacy = { term: term + 1, transferTerm: 0, cause: "leader-silent" } as const;
+  const emptyLog = { lastTerm: 0, received: "" };
   const requests = (isVoter(state) ? listOtherVoters(state) : []).map((to) =>
-    buildSendAction(state, to, {
-      type: "preVote",
-      ...buildVoteRequestFields(
-        state,
-        { term: term + 1, transferTerm: 0, cause: "leader-silent" },
-        { lastTerm: 0, received: "" },
-      ),
-    }),
+    buildSendAction(state, to, { type: "preVote", ...buildVoteRequestFields(state, candidacy, emptyLog) }),
   );
-  return [
-    withDeadlines({ ...state, leaderlessVoters: [] }, { leaderWait: now + state.tuning.electionMinMs }),
-    requests,
-  ];
+  const leaderWait = now + state.tuning.electionMinMs;
+  return [withDeadlines({ ...state, leaderlessVoters: [] }, { leaderWait }), requests];
 }
 
 /**

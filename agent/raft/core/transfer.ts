@@ -64,12 +64,12 @@ export function findSwitchoverBlocker(
   now: number,
 ): string | undefined {
   const { role, durable } = state;
-  if (role.role !== "leader") return `${getInstanceName(durable.memberId)} is not the primary`;
+  const self = getInstanceName(durable.memberId);
+  if (role.role !== "leader") return `${self} is not the primary`;
   if (role.phase !== "open")
-    return `${getInstanceName(durable.memberId)} is not open for writes (phase: ${role.phase}); try again when it is`;
-  if (role.pendingSwitchover !== undefined)
-    return `${getInstanceName(durable.memberId)} is already switching over`;
-  if (to === getInstanceName(durable.memberId)) return `${to} is already the primary`;
+    return `${self} is not open for writes (phase: ${role.phase}); try again when it is`;
+  if (role.pendingSwitchover !== undefined) return `${self} is already switching over`;
+  if (to === self) return `${to} is already the primary`;
   const eligible = rankTargets(state, role, now);
   if (eligible.length > 0 && !canElectAnotherLeader(state, role, now))
     return "too few voters can elect a new primary, because some are unavailable or were just cloned; try again shortly";
@@ -151,12 +151,8 @@ export function advanceSwitchoverPreparation(state: RaftState, input: RaftStepIn
   const { role } = state;
   if (role.role !== "leader" || role.phase !== "open") return withoutActions(state);
   if (!isSwitchoverPrepared(role)) return notifyTargetWhenRepointed(state, input);
-  return quiesce(
-    withDeadlines(state, { switchoverPreparation: input.now + SWITCHOVER_PREPARATION_TIMEOUT_MS }),
-    role.transferTo,
-    role.reason,
-    input,
-  );
+  const switchoverPreparation = input.now + SWITCHOVER_PREPARATION_TIMEOUT_MS;
+  return quiesce(withDeadlines(state, { switchoverPreparation }), role.transferTo, role.reason, input);
 }
 
 /**
@@ -339,13 +335,9 @@ const listEligibleTargets = (state: RaftState, role: LeaderRole, now: number): P
 /** The switchover did not finish in time. The leader fences mysqld and steps down regardless. */
 export function onSwitchoverTimeout(state: RaftState, input: RaftStepInput): RaftStepResult {
   const next = withDeadlines(state, { transfer: undefined });
-  return next.role.role === "leader"
-    ? stepDownAndTransferLeadership(
-        next,
-        { cause: "transfer", reason: "the switchover took too long" },
-        input,
-      )
-    : exitIfShutdownReady(next);
+  if (next.role.role !== "leader") return exitIfShutdownReady(next);
+  const reason = "the switchover took too long";
+  return stepDownAndTransferLeadership(next, { cause: "transfer", reason }, input);
 }
 
 interface StepDownReason {
@@ -362,11 +354,8 @@ interface StepDownReason {
  */
 export function onLeaderStalled(state: RaftState, input: RaftStepInput): RaftStepResult {
   if (isWaitingForOtherZone(state, input.now)) return withoutActions(state);
-  return stepDownAndTransferLeadership(
-    state,
-    { cause: "stalled", reason: "its commits waited too long for its disk or for replicas" },
-    input,
-  );
+  const reason = "its commits waited too long for its disk or for replicas";
+  return stepDownAndTransferLeadership(state, { cause: "stalled", reason }, input);
 }
 
 /**
@@ -418,13 +407,11 @@ function chooseNextCandidate(state: RaftState, role: LeaderRole, cause: Election
 export function sendPendingTimeoutNow(state: RaftState): RaftStepResult {
   const { successor: target, durable } = state;
   if (target === undefined || target.id === durable.memberId) return withoutActions(state); // election.ts handles re-election.
-  const { id, term, electionCause } = target;
+  const { id, term, electionCause: cause } = target;
   const next: RaftState = { ...state, successor: undefined };
   return [
     next,
-    term === durable.term
-      ? [buildSendAction(next, id, { type: "timeoutNow", term, cause: electionCause })]
-      : [],
+    term === durable.term ? [buildSendAction(next, id, { type: "timeoutNow", term, cause })] : [],
   ];
 }
 
@@ -445,15 +432,12 @@ export function onPodShutdown(state: RaftState, input: RaftStepInput): RaftStepR
   const { role } = state;
   // A switchover is already in progress and keeps its deadline.
   if (role.role === "leader" && isSwitchingOver(role)) return withoutActions(ending);
+  const reason = "the pod is shutting down";
   if (role.role === "leader" && role.phase === "open")
-    return startSwitchover(
-      ending,
-      { ...role, transferTo: undefined, reason: "the pod is shutting down" },
-      input,
-    );
+    return startSwitchover(ending, { ...role, transferTo: undefined, reason }, input);
   const next = withDeadlines(ending, { transfer: input.now + SWITCHOVER_TIMEOUT_MS });
   return role.role === "leader"
-    ? stepDownAndTransferLeadership(next, { cause: "transfer", reason: "the pod is shutting down" }, input)
+    ? stepDownAndTransferLeadership(next, { cause: "transfer", reason }, input)
     : exitIfShutdownReady(next);
 }
 
@@ -481,9 +465,6 @@ export function exitIfShutdownReady(state: RaftState): RaftStepResult {
 
 /** A leader cannot continue without mysqld, so it transfers leadership immediately. */
 export function onLeaderMysqldExited(state: RaftState, input: RaftStepInput): RaftStepResult {
-  return stepDownAndTransferLeadership(
-    state,
-    { cause: "mysqld-died", reason: "mysqld exited unexpectedly" },
-    input,
-  );
+  const reason = "mysqld exited unexpectedly";
+  return stepDownAndTransferLeadership(state, { cause: "mysqld-died", reason }, input);
 }

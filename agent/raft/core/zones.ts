@@ -71,16 +71,14 @@ export function computeZoneAckRestriction(
   if (!config || !votersByZone) return undefined;
   const requiredAcks = getLowestPendingAcks(config);
   const maxLocalAcks = Math.max(0, requiredAcks - 1);
-  const acknowledgers = [...votersByZone.otherZones, ...votersByZone.sameZone.slice(0, maxLocalAcks)];
+  const ids = [...votersByZone.otherZones, ...votersByZone.sameZone.slice(0, maxLocalAcks)];
   const isSuspended =
     state.intent?.zones?.rule === "preferred" &&
-    !hasEnoughAcknowledgers(state, role, { acknowledgers, requiredAcks, now });
+    !hasEnoughAcknowledgers(state, role, { ids, requiredAcks, now });
   const members = isSuspended ? [] : votersByZone.sameZone.slice(maxLocalAcks);
-  const { ackRestriction } = role;
-  return ackRestriction &&
-    isEqualAsJson(ackRestriction.members, members) &&
-    ackRestriction.isSuspended === isSuspended
-    ? ackRestriction
+  const { ackRestriction: current } = role;
+  return current && isEqualAsJson(current.members, members) && current.isSuspended === isSuspended
+    ? current
     : { members, firstRound: round, isSuspended };
 }
 
@@ -91,11 +89,7 @@ export function computeZoneAckRestriction(
 function hasEnoughAcknowledgers(
   state: RaftState,
   role: LeaderRole,
-  {
-    acknowledgers,
-    requiredAcks,
-    now,
-  }: { readonly acknowledgers: readonly MemberId[]; readonly requiredAcks: number; readonly now: number },
+  { ids, requiredAcks, now }: Readonly<{ ids: readonly MemberId[]; requiredAcks: number; now: number }>,
 ): boolean {
   const since = now - 2 * state.tuning.electionMaxMs;
   const follows = (id: MemberId): boolean => {
@@ -106,7 +100,7 @@ function hasEnoughAcknowledgers(
       peer !== undefined && followedAt >= now - state.tuning.electionMinMs && isNearlyCaughtUp(state, peer)
     );
   };
-  return acknowledgers.filter(follows).length >= requiredAcks;
+  return ids.filter(follows).length >= requiredAcks;
 }
 
 const isNearlyCaughtUp = ({ received }: RaftState, peer: PeerProgress): boolean =>
@@ -171,13 +165,11 @@ export function buildZoneDurabilityStatus(state: RaftState, now: number): ZoneDu
   if (role.role !== "leader" || intent?.zones === undefined || durable.config === undefined) return undefined;
   const votersByZone = groupVotersByZone(state);
   if (!votersByZone) return { is: ZONE_DURABILITY.impossible, members: [] };
-  const names = (ids: readonly MemberId[]): string[] => ids.map(getInstanceName);
-  if (role.ackRestriction?.isSuspended)
-    return { is: ZONE_DURABILITY.suspended, members: names(votersByZone.otherZones) };
-  if (isWaitingForOtherZone(state, now))
-    return { is: ZONE_DURABILITY.waiting, members: names(votersByZone.otherZones) };
+  const members = votersByZone.otherZones.map(getInstanceName);
+  if (role.ackRestriction?.isSuspended) return { is: ZONE_DURABILITY.suspended, members };
+  if (isWaitingForOtherZone(state, now)) return { is: ZONE_DURABILITY.waiting, members };
   const late = listPendingAckRestrictions(state, now);
   return role.ackRestriction === undefined || late.length > 0
-    ? { is: ZONE_DURABILITY.starting, members: names(late) }
-    : { is: ZONE_DURABILITY.enforced, members: names(votersByZone.otherZones) };
+    ? { is: ZONE_DURABILITY.starting, members: late.map(getInstanceName) }
+    : { is: ZONE_DURABILITY.enforced, members };
 }

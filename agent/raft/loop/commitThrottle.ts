@@ -38,9 +38,6 @@ export function adjustCommitThrottle(
       : { startSample: sample, baselineCommitsPerMs: rate, delayMs: 1 / rate };
   // If the time lost per commit is proportional to the delay, this factor halves the throughput.
   const growth = rate < baselineCommitsPerMs ? Math.min(2, rate / (baselineCommitsPerMs - rate)) : 2;
-  return {
-    startSample: sample,
-    baselineCommitsPerMs,
-    delayMs: Math.min(MAX_DELAY_MS, Math.max(1 / baselineCommitsPerMs, delayMs * growth)),
-  };
+  const nextDelayMs = Math.min(MAX_DELAY_MS, Math.max(1 / baselineCommitsPerMs, delayMs * growth));
+  return { startSample: sample, baselineCommitsPerMs, delayMs: nextDelayMs };
 }

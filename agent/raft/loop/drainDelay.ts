@@ -65,14 +65,11 @@ export function listSuccessorCandidates(state: RaftState, now: number): Successo
   const others = listDataVoters(durable.config).filter((id) => id !== durable.memberId);
   return others.map((id) => {
     const instance = getInstanceName(id);
-    const {
-      isReplicating,
-      serving,
-      lagMs = Infinity,
-    } = readers.find((one) => one.instance === instance) ?? {};
+    const reader = readers.find((one) => one.instance === instance);
     // A replica does not serve if its applier has stopped, and cannot vote if it is shutting down.
-    const canCatchUp = isReplicating === true && serving === true && role.peers[id]?.canVote === true;
-    return { instance, lagMs, canCatchUp };
+    const canCatchUp =
+      reader?.isReplicating === true && reader.serving === true && role.peers[id]?.canVote === true;
+    return { instance, lagMs: reader?.lagMs ?? Infinity, canCatchUp };
   });
 }
 
@@ -179,11 +176,9 @@ export class NodeDrainDelay {
     if (!this.isWaiting) return;
     this.isWaiting = false;
     this.delayMs = undefined;
-    if (this.laggingReplicas.length > 0)
-      this.ports.log.warn(
-        { instances: this.laggingReplicas },
-        "shutting down although no replica has caught up",
-      );
+    const instances = this.laggingReplicas;
+    if (instances.length > 0)
+      this.ports.log.warn({ instances }, "shutting down although no replica has caught up");
     this.ports.shutDown(this.successor);
   }
 }

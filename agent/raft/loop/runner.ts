@@ -76,7 +76,7 @@ export interface RaftRunner {
   stop(): void;
 }
 
-/** Creates the loop with the state `initial`. Nothing happens until the first `post`. */
+/** Nothing happens until the first `post`. */
 export function createRaftRunner(initial: RaftState, ports: RaftRunnerPorts): RaftRunner {
   return new RaftEventLoop(initial, ports);
 }
@@ -115,10 +115,12 @@ class RaftEventLoop implements RaftRunner {
     this.queue.push(event);
     if (this.running) return;
     this.running = true;
-    this.drain().catch((error: unknown) => {
-      this.stop();
-      this.ports.onFatalError(error);
-    });
+    this.drain().catch((error: unknown) => this.fail(error));
+  }
+
+  private fail(error: unknown): void {
+    this.stop();
+    this.ports.onFatalError(error);
   }
 
   snapshot(): RaftState {
@@ -236,27 +238,18 @@ class RaftEventLoop implements RaftRunner {
     return undefined;
   }
 
-  private async probeVoters({
-    voters,
-    timeoutMs,
-    silentSince,
-  }: Extract<RaftAction, { do: "probeVoters" }>): Promise<void> {
+  private async probeVoters(action: Extract<RaftAction, { do: "probeVoters" }>): Promise<void> {
+    const { voters, timeoutMs, silentSince } = action;
     const results = await Promise.all(voters.map((id) => this.ports.peers.probe(id, timeoutMs)));
-    const listeningVoters = voters.filter((_, index) => results[index] === "listening");
-    const refusingVoters = voters.filter((_, index) => results[index] === "refusing");
-    this.ports.log.info(
-      { listening: listeningVoters, refusing: refusingVoters },
-      "probed the voters because a heartbeat was late",
-    );
-    this.post({ type: "votersProbed", silentSince, listeningVoters, refusingVoters });
+    const listening = voters.filter((_, index) => results[index] === "listening");
+    const refusing = voters.filter((_, index) => results[index] === "refusing");
+    this.ports.log.info({ listening, refusing }, "probed the voters because a heartbeat was late");
+    this.post({ type: "votersProbed", silentSince, listeningVoters: listening, refusingVoters: refusing });
   }
 
   /** The loop keeps running so that the member responds to its leader while mysqld stops. */
   private exit(clean: boolean): undefined {
-    this.ports.exit(clean).catch((error: unknown) => {
-      this.stop();
-      this.ports.onFatalError(error);
-    });
+    this.ports.exit(clean).catch((error: unknown) => this.fail(error));
     return undefined;
   }
 
@@ -286,11 +279,11 @@ class RaftEventLoop implements RaftRunner {
 
   private recordTransition(before: RaftState, after: RaftState, now: number): void {
     if (before.role !== after.role) {
-      const transition = { before: summariseRaftMember(before), after: summariseRaftMember(after) };
+      const transition = { before: summariseRaftMember(before), after: summariseRaftMember(after), now };
+      const wallClockTime = new Date().toISOString();
       this.electionHistory = recordLeadershipTransition(this.electionHistory, {
         ...transition,
-        now,
-        wallClockTime: new Date().toISOString(),
+        wallClockTime,
       });
     }
     const term = after.durable.term;
@@ -324,11 +317,8 @@ class RaftEventLoop implements RaftRunner {
 function withDiscarded(history: MemberHistory, announcement: RaftAnnouncement): MemberHistory {
   if (announcement.type !== "Rewound" && announcement.type !== "TransactionsDiscarded") return history;
   const how = announcement.type === "Rewound" ? "rewind" : "clone";
-  return recordDiscardedTransactions(history, {
-    at: new Date().toISOString(),
-    gtids: announcement.gtids,
-    how,
-  });
+  const at = new Date().toISOString();
+  return recordDiscardedTransactions(history, { at, gtids: announcement.gtids, how });
 }
 
 /** The keys under which released agents log an announcement's fields. */

@@ -212,22 +212,21 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
 
   /** Never rejects, because an unreachable mysqld must still be fenced. */
   private async adoptRunningMysqld(): Promise<void> {
-    this.server.loginHold.markUnknown();
-    const createTimeoutError = (): Error => new Error("mysqld is not responding");
+    const { server } = this;
+    server.loginHold.markUnknown();
+    const timeoutError = (): Error => new Error("mysqld is not responding");
     const ended = withTimeout(
-      this.server.killPreviousAgentSessions(),
-      this.server.limits.readOnlyTimeoutMs,
-      createTimeoutError,
+      server.killPreviousAgentSessions(),
+      server.limits.readOnlyTimeoutMs,
+      timeoutError,
     );
     await ended.catch((error: unknown) =>
       this.options.log("the previous agent's sessions have not been killed yet", {
         error: getErrorMessage(error),
       }),
     );
-    await openFenceSessions(this.server);
-    void saveLastGoodConfigIfMissing(this.options.paths.datadir, this.server.configFile).catch(
-      () => undefined,
-    );
+    await openFenceSessions(server);
+    void saveLastGoodConfigIfMissing(this.options.paths.datadir, server.configFile).catch(() => undefined);
   }
 
   /** mysqld counts as writable unless it is shown to be fenced. */

@@ -272,10 +272,8 @@ export class PrimaryHealthMonitor {
   /** Without replicas, a transaction need not fit on any other volume, so only the user's limit applies. */
   private computeLimit(lastLimitBytes: number | undefined): number | undefined {
     const { requiredAcks, userCommitLimitBytes: userLimitBytes } = this.server;
-    return computeCommitSizeLimit(requiredAcks > 0 ? this.freeBytes : Infinity, {
-      lastLimitBytes,
-      userLimitBytes,
-    });
+    const freeBytes = requiredAcks > 0 ? this.freeBytes : Infinity;
+    return computeCommitSizeLimit(freeBytes, { lastLimitBytes, userLimitBytes });
   }
 
   private async limitCommits(): Promise<void> {
@@ -299,11 +297,8 @@ export class PrimaryHealthMonitor {
   private probe(): void {
     const now = performance.now();
     const isUrgent = this.isDiskFull || this.lockedAt !== undefined;
-    if (
-      this.pendingProbeAt !== undefined ||
-      now - this.lastProbeAt < (isUrgent ? DISK_CHECK_INTERVAL_MS : this.server.limits.probeIntervalMs)
-    )
-      return;
+    const intervalMs = isUrgent ? DISK_CHECK_INTERVAL_MS : this.server.limits.probeIntervalMs;
+    if (this.pendingProbeAt !== undefined || now - this.lastProbeAt < intervalMs) return;
     this.lastProbeAt = this.pendingProbeAt = now;
     void this.runProbe(now).finally(() => (this.pendingProbeAt = undefined));
   }

@@ -47,18 +47,13 @@ export function planSemiSyncNudge(
   status: SemiSyncStatus,
   { now, nudgeMs }: { readonly now: number; readonly nudgeMs: number },
 ): readonly [SemiSyncNudgeState, nudge: boolean] {
-  const changed = status.clients !== state.clients;
-  const progress = status.acknowledgedCommits !== state.acknowledgedCommits || status.waitingSessions === 0;
-  const stalledAt = status.waitingSessions === 0 ? undefined : progress ? now : (state.stalledAt ?? now);
+  const { clients, acknowledgedCommits, waitingSessions } = status;
+  const changed = clients !== state.clients;
+  const progress = acknowledgedCommits !== state.acknowledgedCommits || waitingSessions === 0;
+  const stalledAt = waitingSessions === 0 ? undefined : progress ? now : (state.stalledAt ?? now);
   const nudges = progress ? 0 : state.nudges;
-  const next = {
-    ...state,
-    clients: status.clients,
-    acknowledgedCommits: status.acknowledgedCommits,
-    stalledAt,
-    nudges,
-  };
-  if (status.clients === 0 || (status.waitingSessions === 0 && !changed)) return [next, false];
+  const next = { ...state, clients, acknowledgedCommits, stalledAt, nudges };
+  if (clients === 0 || (waitingSessions === 0 && !changed)) return [next, false];
   // Nudges are repeated, because a nudge can lose its acknowledgement too.
   const wait = computeBackoffMs({ initialMs: nudgeMs, maxMs: 16 * nudgeMs }, nudges);
   const since = Math.max(stalledAt ?? now, state.nudgedAt);

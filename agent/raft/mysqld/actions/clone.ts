@@ -49,10 +49,8 @@ const MAX_STALL_MS = 900_000;
 export const cloneFromDonor: MysqldActionHandler<"clone"> = async (context, action) => {
   const { server, term } = context;
   const end = await server.withoutExitReports(async (): Promise<MysqldActionEvent> => {
-    const { isDataIntact, sharedGtids, abortReason } = await prepare(
-      context,
-      await includeRemoteClusterGtids(server, action),
-    );
+    const completed = await includeRemoteClusterGtids(server, action);
+    const { isDataIntact, sharedGtids, abortReason } = await prepare(context, completed);
     if (abortReason !== undefined) return { type: "cloneAborted", term, reason: abortReason };
     try {
       const source = await selectDonor(server, action, findLastBarrierTerm(sharedGtids, action.clusterId));
@@ -107,10 +105,8 @@ async function prepare(context: MysqldActionContext, action: CloneAction): Promi
   await session.query("SET GLOBAL offline_mode=ON");
   const sets = await server.readGtidSets(session);
   const received = computeReceivedGtids(sets);
-  const sharedGtids = subtractGtidText(
-    received,
-    findErrantGtids(received, { ...action, term: context.term }),
-  );
+  const errant = findErrantGtids(received, { ...action, term: context.term });
+  const sharedGtids = subtractGtidText(received, errant);
   const saveProblem = await saveErrantTransactionsBeforeClone(context, action, sets);
   if (action.onlyIfSaved === true && saveProblem !== undefined)
     return { isDataIntact, sharedGtids, abortReason: saveProblem };

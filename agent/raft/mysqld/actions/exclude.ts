@@ -36,10 +36,8 @@ const TIMEOUT_MS = 5_000;
  */
 const RECONNECT_WINDOW_MS = 2_000;
 
-export const excludeMemberFromReplication: MysqldActionHandler<"exclude"> = async (
-  context,
-  { member, address },
-) => {
+export const excludeMemberFromReplication: MysqldActionHandler<"exclude"> = async (context, action) => {
+  const { member, address } = action;
   const { server, term } = context;
   const from = await findMemberAddress(server, member, address);
   context.throwIfSuperseded();
@@ -53,10 +51,8 @@ export const excludeMemberFromReplication: MysqldActionHandler<"exclude"> = asyn
 };
 
 /** Reverts an exclusion, because the member has stopped acknowledging or is allowed to acknowledge again. */
-export const readmitMemberToReplication: MysqldActionHandler<"admit"> = async (
-  context,
-  { member, address },
-) => {
+export const readmitMemberToReplication: MysqldActionHandler<"admit"> = async (context, action) => {
+  const { member, address } = action;
   const { server, term } = context;
   const { username } = getReplicationAccount(await server.options.secrets());
   // The accounts are found by member id, because the host name may resolve to another address by now.
@@ -120,7 +116,7 @@ function ignoreNotFound(error: NodeJS.ErrnoException): undefined {
 
 interface ExcludedMember {
   readonly member: string;
-  /** The member's replication account. `from` is the address that is locked out. */
+  /** The member's replication account. `address` is the one that is locked out. */
   readonly username: string;
   readonly address: string | undefined;
 }

@@ -97,11 +97,8 @@ const restartReplication: MysqldActionHandler<"follow"> = async (context, action
   if (Number(fence?.["semi"]) !== 0) await disableSemiSyncSource(context);
   const sets = parseReplicaGtidSets([status, executed]);
   const received = computeReceivedGtids(sets);
-  const errant = await subtractRemoteClusterGtids(
-    context,
-    findErrantGtids(received, { ...action, term }),
-    action.leader,
-  );
+  const extra = findErrantGtids(received, { ...action, term });
+  const errant = await subtractRemoteClusterGtids(context, extra, action.leader);
   if (errant !== "") {
     // I9: a diverged member serves no reads and applies no more errant transactions.
     await closeMysqldToClients(server, "follow", server.limits.readOnlyTimeoutMs);
@@ -178,13 +175,9 @@ async function canStayConnected(context: MysqldActionContext, action: FollowActi
   const results = await context.batch(GTID_SETS_QUERIES);
   const isRunning =
     context.server.source === action.leader && isChannelRunning(findDefaultChannel(results[0] ?? []));
-  return (
-    isRunning &&
-    findErrantGtids(computeReceivedGtids(parseReplicaGtidSets(results)), {
-      ...action,
-      term: context.term,
-    }) === ""
-  );
+  if (!isRunning) return false;
+  const received = computeReceivedGtids(parseReplicaGtidSets(results));
+  return findErrantGtids(received, { ...action, term: context.term }) === "";
 }
 
 /** A member to which writers may still be routed accepts readers only later (followerReaders.ts). */

@@ -10,10 +10,8 @@ import type { MysqldActionHandler } from "./context";
 export const GTID_ARRIVAL_TIMEOUT_S = 0.1;
 
 /** The set is read after the receiver has stopped, so it includes everything acknowledged and cannot grow. */
-export const stopReplicationReceiver: MysqldActionHandler<"stopReceiver"> = async (
-  context,
-  { awaitedGtids },
-) => {
+export const stopReplicationReceiver: MysqldActionHandler<"stopReceiver"> = async (context, action) => {
+  const { awaitedGtids } = action;
   const before =
     awaitedGtids === undefined ? [] : [buildWaitForGtidsQuery(awaitedGtids, GTID_ARRIVAL_TIMEOUT_S)];
   const results = await context.batch([...before, "STOP REPLICA IO_THREAD", ...GTID_SETS_QUERIES]);
