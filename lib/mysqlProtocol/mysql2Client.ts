@@ -33,6 +33,11 @@ export function detachSocket<S extends Readable>(socket: S): S {
   return socket.pause().removeAllListeners("data");
 }
 
+/** Sets the character set in which mysql2 encodes statements, without telling the server. */
+export function setStatementCharset(connection: Connection, charsetNumber: number): void {
+  connection.config.charsetNumber = charsetNumber;
+}
+
 /** Streams the decoded rows of a result of any size. */
 export const streamRows = (connection: Connection, sql: string): Readable =>
   getCore(connection).query(sql).stream();

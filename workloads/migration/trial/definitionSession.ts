@@ -2,6 +2,7 @@
 import { createConnection, type Connection } from "mysql2/promise";
 import { quoteIdentifier, quoteString } from "../../../api/mysql/quote";
 import type { SchemaObjectKind } from "../../../api/kinds/migrationExclusions";
+import { setStatementCharset } from "../../../lib/mysqlProtocol/mysql2Client";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import { SQL_LOADER_ACCOUNT } from "../../dump/createDatadir";
 import { quoteObjectName, type ExternalObjectDefinition, type QualifiedObjectName } from "../schema";
@@ -74,7 +75,7 @@ export class DefinitionSession {
   private async send(sql: string | Buffer): Promise<void> {
     // The driver may still be asking the server for the character set after the previous statement.
     await this.connection.ping();
-    this.connection.config.charsetNumber = BINARY_CHARSET;
+    setStatementCharset(this.connection, BINARY_CHARSET);
     await this.connection.query(Buffer.from(sql).toString("latin1"));
   }
 
