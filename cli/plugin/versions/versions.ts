@@ -19,7 +19,7 @@ export interface ComponentVersion {
 }
 
 /** Returns the keys of `version -o json`, which scripts depend on. */
-export const encodeComponentVersion = ({ component, version, unknownReason }: ComponentVersion): object => ({
+export const encodeComponentVersion = ({ component, version, unknownReason }: ComponentVersion) => ({
   of: component,
   version,
   why: unknownReason,

@@ -2,7 +2,7 @@
 import ts from "typescript";
 
 /** Procedures define these names in upper-case constants and in functions that build a step's name. */
-const DEFINITIONS = /^(?!\w*RIGHTS$)([A-Z_]+|step|stepOf|\w+Step|backOf|writes)$/;
+const DEFINITIONS = /^(?!\w*RIGHTS$)([A-Z_]+|step|stepOf|\w+Step|get\w+Key|backOf|writes)$/;
 
 /** Lists the names in one file of capabilities/operations. `*` stands for an interpolated value. */
 export function listStepNames(source: string): string[] {
