@@ -30,7 +30,9 @@ export function quitConnection(connection: Connection): void {
 
 /** Stops mysql2 from reading a connection's socket, so that the caller can. */
 export function detachSocket<S extends Readable>(socket: S): S {
-  return socket.pause().removeAllListeners("data");
+  // After `removeAllListeners`, Node.js resumes the stream when a "readable" listener leaves, and drops its data.
+  for (const listener of socket.listeners("data")) socket.off("data", listener as () => void);
+  return socket.pause();
 }
 
 /** Sets the character set in which mysql2 encodes statements, without telling the server. */

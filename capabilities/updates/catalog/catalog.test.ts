@@ -17,7 +17,7 @@ const putCatalog = (data: object, namespace = "retail"): void =>
 
 /** Lists the distinct images of the StatefulSets. */
 const images = (): unknown[] => {
-  const all = harness.kube.all("StatefulSet") as StatefulSet[];
+  const all = harness.kube.all<StatefulSet>("StatefulSet");
   return [...new Set(all.map(({ spec }) => spec?.template.spec?.containers[0]?.image))];
 };
 
