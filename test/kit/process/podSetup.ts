@@ -66,6 +66,8 @@ export const createControllerClient = (port: number, certificates: CertificateSo
   createPeerClient({ port, certificates, subjectAltNames: [getAgentCertificateName(TEST_CLUSTER_NAME)] });
 
 export interface EmulatedCluster {
+  /** Defaults to `TEST_CLUSTER_NAME`. */
+  readonly name?: string;
   readonly directory: string;
   /** Every instance's address, by its name. */
   readonly hosts: Readonly<Record<string, string>>;
@@ -75,13 +77,13 @@ export interface EmulatedCluster {
 
 /** The instance's own files are in a folder of its name in the cluster's directory. */
 export function buildPodEnvironment(
-  { directory, hosts, publishDirectory }: EmulatedCluster,
+  { name: cluster = TEST_CLUSTER_NAME, directory, hosts, publishDirectory }: EmulatedCluster,
   { ordinal, role, mysqldCommand }: { ordinal: number; role: DesiredMemberRole; mysqldCommand: string },
 ): Record<string, string> {
-  const name = `${TEST_CLUSTER_NAME}-${ordinal}`;
+  const name = `${cluster}-${ordinal}`;
   return {
     ...(role === "witness" && { [POD_ENV.role]: role }),
-    [POD_ENV.cluster]: TEST_CLUSTER_NAME,
+    [POD_ENV.cluster]: cluster,
     [POD_ENV.namespace]: "test",
     [POD_ENV.instance]: name,
     [POD_ENV.podIp]: hosts[name] ?? "",
