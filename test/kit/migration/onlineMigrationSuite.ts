@@ -189,6 +189,8 @@ export function defineOnlineMigrationTests(origin: string): void {
     await external.run([
       ...(series === "9.7" ? DISABLE_GTIDS : []),
       ...(isPlain || isMariadb ? [] : ENABLE_GTIDS),
+      // Events are copied as disabled if the scheduler is off, which is the default in MySQL 5.7 and MariaDB.
+      "SET GLOBAL event_scheduler=ON",
       ...SHOP_FIXTURE_STATEMENTS,
       ...["CREATE DATABASE app CHARACTER SET utf8mb4", "USE app", ...CREATE_ALL_TYPE_TABLES],
       ...(isOld ? [] : TYPED_JSON),
@@ -379,7 +381,10 @@ export function defineOnlineMigrationTests(origin: string): void {
     await app.query("DELETE FROM app.ids WHERE id IN (?)", [
       acks.filter(({ isOnCluster }) => isOnCluster).map(({ id }) => id),
     ]);
-    expect(await readAllContents(app)).toEqual(await readAllContents(await external.connect()));
+    const [copied, original] = [await readAllContents(app), await readAllContents(await external.connect())];
+    // A difference in the whole object would be too large for Vitest to show.
+    for (const key of Object.keys({ ...original, ...copied }))
+      expect(copied[key], key).toEqual(original[key]);
   }, 600_000);
 
   test.runIf(!isOld)(
