@@ -4,6 +4,7 @@
  * An invalid file is never treated as empty. A member that forgets its vote or term could vote twice (I3,
  * I4), so the agent refuses to start and reports why.
  */
+import { renameKeys } from "../../utils/renameKeys";
 import { buildSoleMemberState } from "../raft/core/quorumLoss";
 import { NO_UNACKNOWLEDGED_TAIL } from "../raft/core/startWithTail";
 import { createDurableRaftState } from "../raft/core/state";
@@ -107,9 +108,6 @@ const STORED_KEYS: Readonly<Record<string, string>> = {
   hasRestoredPasswords: "oldAccounts",
 } satisfies Partial<Record<keyof DurableRaftState | keyof HostBootRecord, string>>;
 
-const toStoredKeys = (fields: object): Fields =>
-  Object.fromEntries(Object.entries(fields).map(([key, value]) => [STORED_KEYS[key] ?? key, value]));
-
 /**
  * Serialises `state.json`. The previous release must be able to read the result, because the old bundle
  * continues from it if a new bundle fails.
@@ -119,10 +117,17 @@ const toStoredKeys = (fields: object): Fields =>
  */
 export function formatAgentStateRecord({ format, host, durable }: AgentStateRecord): string {
   const { config, ...rest } = durable;
-  const { term, vote, ledTerm, receivedTerm, tail, lossy, patienceMs, ...steady } = toStoredKeys(rest);
+  const { term, vote, ledTerm, receivedTerm, tail, lossy, patienceMs, ...steady } = renameKeys(
+    rest,
+    STORED_KEYS,
+  );
   const first = { term, vote, ledTerm, receivedTerm, tail, lossy, patienceMs };
   const termFirst = config && Object.assign({ term: config.term, version: config.version }, config);
-  const ordered = { format, host: toStoredKeys(host), durable: { ...first, config: termFirst, ...steady } };
+  const ordered = {
+    format,
+    host: renameKeys(host, STORED_KEYS),
+    durable: { ...first, config: termFirst, ...steady },
+  };
   const text = JSON.stringify(ordered, undefined, 1);
   const end = text.indexOf('\n   "version"');
   return end < 0 ? text : text.slice(0, end).padEnd(DISK_SECTOR_BYTES) + text.slice(end);

@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
 import type { DesiredAccounts, DesiredLogin, DesiredUser } from "../../../api/wire/users";
 import { haveOverlappingGrantPatterns } from "../../../api/plan/privileges";
 import { isReservedAccount } from "../../../api/kinds/reservedNames";
-import { groupByKey } from "../../runtime/groupBy";
+import { groupByKey } from "../../../utils/groupBy";
 import type { MysqldServer } from "../../mysqld/server";
 import { getMysqlErrorNumber, type SqlRow, type MysqlSession } from "../../mysqld/connections/session";
 import { listAgentUsernames } from "../../mysqld/sql";

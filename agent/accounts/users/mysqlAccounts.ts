@@ -7,7 +7,7 @@ import type { AccountLimits } from "../../../api/wire/users";
 import type { ResolvedPrivileges } from "../../../api/plan/privileges";
 import { formatDatabaseScope, GLOBAL_SCOPE } from "../../../api/mysql/scopes";
 import type { SqlRow } from "../../mysqld/connections/session";
-import { groupByKey } from "../../runtime/groupBy";
+import { groupByKey } from "../../../utils/groupBy";
 import { parsePrivilegeColumns, parsePrivilegeSet } from "./privilegeColumns";
 import { parseUserAttributes, parsePasswordOptions, type AccountPasswordOptions } from "./passwordPolicy";
 

@@ -2,7 +2,7 @@
 import type { Session, SessionList } from "../../../api/wire/sessions";
 import { parseProcesslistRow, selectClientSessions } from "../../mysqld/clients/processlist";
 import type { SqlRow } from "../../mysqld/connections/session";
-import { groupBy } from "../../runtime/groupBy";
+import { groupBy } from "../../../utils/groupBy";
 import {
   arrangeAsTree,
   findMetadataLockWaits,

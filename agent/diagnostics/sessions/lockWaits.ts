@@ -4,7 +4,7 @@
  */
 import type { Session } from "../../../api/wire/sessions";
 import type { SqlRow } from "../../mysqld/connections/session";
-import { groupBy } from "../../runtime/groupBy";
+import { groupBy } from "../../../utils/groupBy";
 
 export type LockWait = Pick<Session, "waitsFor" | "blockedBy">;
 /** Lock waits by the ID of the waiting session. */

@@ -32,7 +32,7 @@ export interface RaftIntent {
   readonly rebuildDiverged?: boolean;
   /** The cluster may be bootstrapped only from the data of its backup. */
   readonly restored?: boolean;
-  /** Commits should be stored in two zones. If absent, every data voter acknowledges. */
+  /** Commits should be stored in two zones. If absent, any voting replica may acknowledge them. */
   readonly zones?: ZoneDurabilityPolicy;
   /** Commits should not wait for replicas. `waitMs` is how long to wait for a failed primary. */
   readonly lossy?: { readonly waitMs: number };

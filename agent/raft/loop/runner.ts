@@ -6,6 +6,7 @@
  * else (3), one timer is set to the core's next deadline (4), and time is monotonic (6). An exception here is
  * a bug: the process exits and the supervisor's watchdog fences mysqld.
  */
+import { renameKeys } from "../../../utils/renameKeys";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import type { MysqldActionPort } from "../mysqld/port";
 import type {
@@ -271,7 +272,7 @@ class RaftEventLoop implements RaftRunner {
 
   private announce(action: Extract<RaftAction, { do: "announce" }>): undefined {
     const { log, publisher } = this.ports;
-    log.info({ event: encodeAnnouncementForLog(action.event) }, `event ${action.event.type}`);
+    log.info({ event: renameKeys(action.event, LOG_KEYS) }, `event ${action.event.type}`);
     this.electionHistory = withDiscarded(this.electionHistory, action.event);
     publisher.announce(action.event);
     return undefined;
@@ -328,6 +329,3 @@ const LOG_KEYS: Readonly<Record<string, string>> = {
   savedCopyMessage: "kept",
   formerClusterId: "former",
 };
-
-const encodeAnnouncementForLog = (announcement: RaftAnnouncement): object =>
-  Object.fromEntries(Object.entries(announcement).map(([key, value]) => [LOG_KEYS[key] ?? key, value]));

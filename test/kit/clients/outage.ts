@@ -2,6 +2,7 @@
  * Measures write downtime from the clients' log alone. The outage is the longest gap between two acknowledged
  * commits.
  */
+import { groupBy } from "../../../utils/groupBy";
 
 /** One commit attempt. `at` is in epoch milliseconds. */
 export interface WriteLogEntry {
@@ -81,19 +82,9 @@ export function measureWriteGapPerWriter(
   entries: readonly WriteLogEntry[],
   window: FaultTimeWindow,
 ): number[] {
-  return [...groupByWriter(entries).values()]
+  return groupBy(entries, ({ writer }) => writer)
     .map((own) => findLongestWriteGap(own, window)?.durationMs)
     .filter((ms) => ms !== undefined);
-}
-
-function groupByWriter(entries: readonly WriteLogEntry[]): Map<number, WriteLogEntry[]> {
-  const groups = new Map<number, WriteLogEntry[]>();
-  for (const entry of entries) {
-    const group = groups.get(entry.writer);
-    if (group) group.push(entry);
-    else groups.set(entry.writer, [entry]);
-  }
-  return groups;
 }
 
 interface Line {

@@ -12,7 +12,7 @@ import { matchesPasswordHash } from "../../../../api/mysql/passwordHash";
 import type { MysqlCredentials as Login } from "../../../mysqld/options";
 import type { MysqldServer } from "../../../mysqld/server";
 import { ER_ACCESS_DENIED, getMysqlErrorNumber, type SqlRow } from "../../../mysqld/connections/session";
-import { groupBy } from "../../../runtime/groupBy";
+import { groupBy } from "../../../../utils/groupBy";
 import {
   parseCacheWarmingAccount,
   planCacheWarmingLogins,
