@@ -75,9 +75,10 @@ export class ConvergingClusterSimulation extends ClusterTestHarness {
       await this.reconcile();
       this.syncStatefulSets();
       this.agents.advance();
-      const { status, metadata } = this.cluster();
-      const isResting =
-        STABLE_PHASES.has(status?.phase ?? "") && status?.observedGeneration === metadata.generation;
+      const { spec, status, metadata } = this.cluster();
+      const phase = status?.phase ?? "";
+      const isStable = STABLE_PHASES.has(phase) || (phase === "ReadOnly" && spec.readOnly === true);
+      const isResting = isStable && status?.observedGeneration === metadata.generation;
       const isQuiet = before === this.listActions().length && objects === this.kube.objects.size;
       quiet = isResting && isQuiet ? quiet + 1 : 0;
     }
