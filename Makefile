@@ -120,6 +120,9 @@ test-changes: $(DEPS) ## Test documented procedures: operations, drains, quorum 
 test-drills: $(DEPS) ## Cause incidents in the sandbox, and check the alerts, the runbooks and every row ## ONLY=name,name LANES=3 MINUTES= RESUME=1
 	@ONLY=$(ONLY) LANES=$(LANES) MINUTES=$(MINUTES) RESUME=$(RESUME) PATH="$$PWD/node_modules/.bin:$$PATH" vitest run --project drills --reporter=verbose
 
+test-endurance: $(DEPS) ## Run the production example under load and incidents, then check rows, restores and leaks ## MINUTES=130 SEED=1 GIB=2 POINTS=5
+	@$(TSX) test/endurance/main.ts
+
 test-installation: $(DEPS) ## Test RBAC, Helm, certificates and operator failures against real API servers
 	@$(TSX) test/runner/main.ts installation
 

@@ -28,7 +28,7 @@ export default defineConfig({
             "{agent,api,capabilities,cli,lib,quickstart,sandbox,scripts,utils,webhooks,workloads}/**/*.test.ts",
             "test/{bench,kit,models,runner,sim,unit}/**/*.test.ts",
             "test/faults/!(checker)/*.test.ts",
-            "test/drills/*.test.ts",
+            "test/{drills,endurance}/*.test.ts",
           ],
           testTimeout: TIMEOUT_MS.unit,
           hookTimeout: TIMEOUT_MS.unit,

@@ -31,7 +31,8 @@ export interface DrillMonitoring {
 }
 
 /** Installs the programs and the exporter's image if necessary. */
-export async function startDrillMonitoring(): Promise<DrillMonitoring> {
+export async function startDrillMonitoring({ shortensRules = true } = {}): Promise<DrillMonitoring> {
+  const rules = [...buildClusterRuleGroups(), ...buildInstallationRuleGroups()];
   await loadMysqldExporterImage();
   const processes = new TestProcessGroup(await mkdtemp(join(tmpdir(), "porpoise-drills-")));
   try {
@@ -43,8 +44,8 @@ export async function startDrillMonitoring(): Promise<DrillMonitoring> {
         ...job,
         metric_relabel_configs: [...job.metric_relabel_configs, DROP_HOST_DISK_SPACE],
       })),
-      intervalSeconds: SCRAPE_INTERVAL_SECONDS,
-      rules: shortenRules([...buildClusterRuleGroups(), ...buildInstallationRuleGroups()]),
+      intervalSeconds: shortensRules ? SCRAPE_INTERVAL_SECONDS : 15,
+      rules: shortensRules ? shortenRules(rules) : rules,
       alertmanagerAddress: alertmanager.address,
       externalLabels: { cluster: "production" },
     });

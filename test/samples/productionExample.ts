@@ -15,8 +15,11 @@ export const PRODUCTION_EXAMPLE_TEXT = readFileSync(
 
 type ProductionObjects = [MySQLCluster, MySQLBackupSchedule, MySQLUser];
 
-export const loadProductionExample = (namespace = "retail"): ProductionObjects =>
-  (loadAll(PRODUCTION_EXAMPLE_TEXT) as ProductionObjects).map((object) => ({
+export const loadProductionExample = (
+  namespace = "retail",
+  text = PRODUCTION_EXAMPLE_TEXT,
+): ProductionObjects =>
+  (loadAll(text) as ProductionObjects).map((object) => ({
     ...object,
     metadata: { ...object.metadata, namespace },
   })) as ProductionObjects;
@@ -56,7 +59,12 @@ export function buildAuditedState(): ObservedPolicyState {
     message: "The restore test passed.",
     endTime: lastNight,
   } as const;
-  const members = [0, 1, 2].map((ordinal) => ({ name: `shop-${ordinal}`, node: `node-${ordinal}` }));
+  const members = [0, 1, 2].map((ordinal) => ({
+    name: `shop-${ordinal}`,
+    role: "replica",
+    ready: true,
+    node: `node-${ordinal}`,
+  }));
   const status = { conditions: buildConditions(HEALTHY_CONDITIONS), members, backup: { last: lastNight } };
   return {
     cluster: { ...cluster, status } as MySQLCluster,

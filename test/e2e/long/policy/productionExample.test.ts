@@ -1,45 +1,36 @@
 /** Applies examples/production.yaml to an enforcing namespace, and follows docs/policy.md. The tests build on each other. */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect } from "vitest";
 import type { AuditReport } from "../../../../cli/plugin/audit/report";
-import { buildGoTestTool, getSandboxBinaryPath } from "../../../../sandbox/binaries";
-import { getSandboxPaths, SANDBOX_NETWORK } from "../../../../sandbox/config";
-import { CSI_STORAGE_CLASSES, startCsiDriver } from "../../../../sandbox/csi";
+import { getSandboxBinaryPath } from "../../../../sandbox/binaries";
+import { getSandboxPaths } from "../../../../sandbox/config";
 import { kubectl } from "../../../../sandbox/kube";
-import { LOCAL_IMAGE_NAMES } from "../../../../scripts/images/names";
-import {
-  findFreePorts,
-  startBackgroundProcess,
-  type BackgroundProcess,
-} from "../../../kit/apiserver/backgroundProcess";
-import { deleteNamespace, ensureNamespace } from "../../../kit/cluster/create";
+import { deleteNamespace } from "../../../kit/cluster/create";
 import { readCluster, type ClusterRef } from "../../../kit/cluster/read";
 import { createPluginCommandRunner, type PluginCommandRunner } from "../../../kit/plugin/program";
 import { waitFor } from "../../../kit/waits";
 import { readDocCodeBlocks } from "../../../samples/docCommands";
-import { PRODUCTION_EXAMPLE_TEXT } from "../../../samples/productionExample";
+import {
+  prepareProductionExample,
+  replaceOnce,
+  type ProductionSandbox,
+} from "../../support/productionExample";
 import { runInUserShell } from "../../changes/userShell";
 import { clusterTest } from "../../support/sharedCluster";
 
 const namespace = "production-policy";
 const SHOP: ClusterRef = { namespace, name: "shop" };
-const KEYS = { id: "porpoise-e2e", secret: "a-secret-of-this-test" };
 /** Time to start three instances, take a backup and test it on two busy cores. */
 const AUDIT_TIMEOUT_MS = 900_000;
 const directory = mkdtempSync(join(tmpdir(), "porpoise-production-"));
 
-let s3: BackgroundProcess | undefined;
+let sandbox: ProductionSandbox | undefined;
 let runPlugin: PluginCommandRunner;
 let manifest: string;
 
 const run = (...args: string[]) => kubectl(["-n", namespace, ...args]);
-
-function replaceOnce(text: string, from: string, to: string): string {
-  expect(text).toContain(from);
-  return text.replace(from, to);
-}
 
 function applyText(text: string): Promise<string> {
   writeFileSync(join(directory, "production.yaml"), text);
@@ -54,54 +45,20 @@ async function audit(): Promise<{ code: number; rules: string[] }> {
 }
 
 beforeAll(async () => {
-  await startCsiDriver();
   runPlugin = await createPluginCommandRunner({
     kubeconfig: getSandboxPaths().kubeconfig,
     kubectl: getSandboxBinaryPath("kubectl"),
   });
-  const address = `${SANDBOX_NETWORK.host}:${(await findFreePorts(1))[0]}`;
-  mkdirSync(join(directory, "data", "shop-mysql"), { recursive: true });
-  s3 = startBackgroundProcess({
-    name: "versitygw",
-    directory,
-    env: { ROOT_ACCESS_KEY: KEYS.id, ROOT_SECRET_KEY: KEYS.secret },
-    command: [
-      await buildGoTestTool("versitygw"),
-      "--quiet",
-      "--port",
-      address,
-      "posix",
-      join(directory, "data"),
-    ],
-  });
-  const adaptations = {
-    'cpu: "4", memory: 16Gi': "cpu: 100m, memory: 1Gi",
-    "limits: { memory: 16Gi }": "limits: { memory: 1Gi }",
-    "size: 200Gi": `size: 2Gi\n    storageClass: ${CSI_STORAGE_CLASSES.growing}`,
-    [/image: \S+/.exec(PRODUCTION_EXAMPLE_TEXT)?.[0] ?? "image"]: `image: ${LOCAL_IMAGE_NAMES.official}`,
-    "region: eu-west-1 }": `endpoint: "http://${address}", pathStyle: true }`,
-  };
-  manifest = Object.entries(adaptations).reduce(
-    (text, [from, to]) => replaceOnce(text, from, to),
-    PRODUCTION_EXAMPLE_TEXT,
-  );
-  await ensureNamespace(namespace);
+  sandbox = await prepareProductionExample(namespace, "2Gi");
+  ({ manifest } = sandbox);
   await run("label", "namespace", namespace, "porpoise.dev/policy=enforce");
-  const credentials = [`AWS_ACCESS_KEY_ID=${KEYS.id}`, `AWS_SECRET_ACCESS_KEY=${KEYS.secret}`];
-  await run(
-    "create",
-    "secret",
-    "generic",
-    "shop-backups",
-    ...credentials.map((one) => `--from-literal=${one}`),
-  );
 }, 900_000);
 
 afterAll(async () => {
   try {
     await deleteNamespace(namespace, 300_000);
   } finally {
-    await s3?.stop();
+    await sandbox?.close();
     rmSync(directory, { recursive: true, force: true });
   }
 }, 400_000);
