@@ -6,8 +6,9 @@ import {
 import { readAgentUsernames } from "../mysqld/clients/gate";
 import type { MysqldServer } from "../mysqld/server";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
+import { buildGlobalStatusQuery } from "../mysqld/sql";
 
-const DIRTY_BYTES_QUERY = "SHOW GLOBAL STATUS LIKE 'Innodb_buffer_pool_bytes_dirty'";
+const DIRTY_BYTES_QUERY = buildGlobalStatusQuery("Innodb_buffer_pool_bytes_dirty");
 const INTERVAL_MS = 5_000;
 const QUERY_TIMEOUT_MS = 2_000;
 

@@ -10,6 +10,7 @@ import { probePeer, type HandshakeResult } from "./handshake";
 import { isOperatorManagedCa } from "./identity";
 import { PeerConnection, type LocalAgentCallbacks, type PeerConnectionOptions } from "./peer";
 import { MemberAddresses } from "./memberAddresses";
+import { pollOnSharedTimer } from "../runtime/pollTimer";
 
 export { createAddressCache, createSystemResolver, type PeerAddressCache } from "./addressCache";
 export { watchCertificates, type CertificateSource } from "./certificates";
@@ -77,14 +78,14 @@ export function createPeerNetwork(options: PeerNetworkOptions): PeerNetwork {
 class PeerSet implements PeerNetwork {
   private readonly peers = new Map<string, PeerConnection>();
   private readonly memberAddresses = new MemberAddresses();
-  private readonly keepAliveTimer: NodeJS.Timeout | undefined;
+  private readonly stopKeepAlives: (() => void) | undefined;
   private readonly localAgent: LocalAgentCallbacks = { getMysqldPort: () => undefined };
   private instances: readonly string[] = [];
 
   constructor(private readonly options: PeerNetworkOptions) {
     const intervalMs = options.keepAliveIntervalMs ?? 5_000;
     if (intervalMs > 0)
-      this.keepAliveTimer = setInterval(() => this.keepConnectionsAlive(), intervalMs).unref();
+      this.stopKeepAlives = pollOnSharedTimer(() => this.keepConnectionsAlive(), intervalMs);
     options.certificates.onChange(() => {
       for (const peer of this.peers.values()) peer.reset();
     });
@@ -167,7 +168,7 @@ class PeerSet implements PeerNetwork {
   }
 
   close(): void {
-    clearInterval(this.keepAliveTimer);
+    this.stopKeepAlives?.();
     for (const peer of this.peers.values()) peer.close();
   }
 

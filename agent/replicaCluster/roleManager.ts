@@ -54,6 +54,7 @@ import {
   buildForcedPromotionRow,
   type WriterHistoryRow,
 } from "./writer";
+import { pollOnSharedTimer } from "../runtime/pollTimer";
 
 const POLL_INTERVAL_MS = 1_000;
 const QUERY_TIMEOUT_MS = 10_000;
@@ -98,7 +99,7 @@ export class SiteRoleManager {
   ) {
     this.channelManager = new SiteChannelManager(server);
     this.remoteCluster = new RemoteClusterMonitor(server);
-    setInterval(() => this.tick(), POLL_INTERVAL_MS).unref();
+    pollOnSharedTimer(() => this.tick(), POLL_INTERVAL_MS);
   }
 
   get blocksWrites(): boolean {

@@ -4,6 +4,7 @@
  * event loop, and with it the heartbeats, until a busy disk has delivered the page. An unprivileged pod cannot
  * lock that much memory, so the agent reads the files on the thread pool, which marks them as recently used.
  */
+import { readFileSync } from "node:fs";
 import { open, readFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 
@@ -17,13 +18,13 @@ const PAUSE_PER_READ_TIME = 4;
 export async function keepProgramCodeResident(): Promise<never> {
   const buffer = Buffer.allocUnsafe(1 << 20);
   let scannedAtRefresh = -Infinity;
-  for (let pauseMs = CHECK_INTERVAL_MS; ;) {
+  for (let pauseMs = CHECK_INTERVAL_MS; ; ) {
     await sleep(pauseMs, undefined, { ref: false });
     const startMs = performance.now();
-    const scanned = parseScannedFilePages(await readProcFile("/proc/vmstat"));
+    const scanned = parseScannedFilePages(readVmstat());
     if (scanned - scannedAtRefresh >= SCANNED_PAGES_PER_REFRESH) {
       scannedAtRefresh = scanned;
-      const libraries = parseSharedLibraries(await readProcFile("/proc/self/maps"));
+      const libraries = parseSharedLibraries(await readFile("/proc/self/maps", "utf8").catch(() => ""));
       // /proc/self/exe is the running program even after an upgrade has replaced its file.
       for (const path of ["/proc/self/exe", ...libraries])
         await readAndDiscard(path, buffer).catch(() => undefined);
@@ -38,7 +39,14 @@ const parseScannedFilePages = (vmstat: string): number =>
 
 const parseSharedLibraries = (maps: string): Set<string> => new Set(maps.match(/(?<= )\/\S+\.so[.\d]*$/gm));
 
-const readProcFile = (path: string): Promise<string> => readFile(path, "utf8").catch(() => "");
+/** The file never blocks, and reading it on the thread pool would wake the process several times. */
+function readVmstat(): string {
+  try {
+    return readFileSync("/proc/vmstat", "utf8");
+  } catch {
+    return "";
+  }
+}
 
 async function readAndDiscard(path: string, buffer: Buffer): Promise<void> {
   const file = await open(path);

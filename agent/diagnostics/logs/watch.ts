@@ -26,6 +26,7 @@ import { GeneralLogSessionTracker } from "./sessions";
 import { SlowLogParser } from "./slowLog";
 import { FileTailer, type FileReadPosition } from "./tail";
 import { buildQueryLogNotice, printQueryLogEntries, type QueryLogPrinterDependencies } from "./filter";
+import { pollOnSharedTimer } from "../../runtime/pollTimer";
 
 export interface QueryLogLimits {
   readonly intervalMs: number;
@@ -72,7 +73,7 @@ export class QueryLogWatcher {
   ) {}
 
   start(): void {
-    setInterval(() => void this.poll(), this.limits.intervalMs).unref();
+    pollOnSharedTimer(() => void this.poll(), this.limits.intervalMs);
   }
 
   /** Never rejects. If mysqld is unavailable, the next poll tries again. */

@@ -1,7 +1,7 @@
 /** The file and kernel operations behind the disk probe. */
 import { randomBytes } from "node:crypto";
 import { constants, readdirSync, readFileSync } from "node:fs";
-import { open, readFile, stat } from "node:fs/promises";
+import { open, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 
 /** The totals of a block device since the machine started. */
@@ -37,7 +37,7 @@ export function createDiskIo(file: string): DiskIo {
     async readCounters() {
       try {
         const { dev } = await stat(dirname(file), { bigint: true });
-        return parseDiskCounters(await readFile("/proc/diskstats", "utf8"), formatDeviceNumber(dev));
+        return parseDiskCounters(readFileSync("/proc/diskstats", "utf8"), formatDeviceNumber(dev));
       } catch {
         return undefined;
       }

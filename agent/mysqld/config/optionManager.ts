@@ -16,6 +16,7 @@ import { RedoChecksumEnforcer, omitRedoChecksumOption } from "./redoChecksums";
 import type { MysqldServer } from "../server";
 import type { MysqlSession } from "../connections/session";
 import { isOptionSetAsLoose, queryOptionsToReset, type DynamicOptionValues } from "./resetOptions";
+import { pollOnSharedTimer } from "../../runtime/pollTimer";
 
 const MAX_BINLOG_SIZE = "max_binlog_size";
 /** In microseconds. */
@@ -52,7 +53,7 @@ export class DynamicOptionManager {
     private readonly runInActionQueue: RunInActionQueue,
   ) {
     this.redoChecksums = new RedoChecksumEnforcer(server, () => this.set({ again: true }));
-    setInterval(() => void this.checkLoginFailures(), LOGIN_CHECK_INTERVAL_MS).unref();
+    pollOnSharedTimer(() => void this.checkLoginFailures(), LOGIN_CHECK_INTERVAL_MS);
   }
 
   /** Options that were rejected at startup are reported only once the dynamic ones have a result. */

@@ -6,21 +6,20 @@
  * Secret also gets any trailing newline from `echo`. Names and the agents' own passwords are trimmed, in
  * every release.
  */
-import { readFile } from "node:fs/promises";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { MysqlCredentials, AccountSecrets } from "../options";
 import { getReplicationAccount } from "../sql";
+import { pollOnSharedTimer } from "../../runtime/pollTimer";
 
 /** @throws Error if the `system` Secret is missing. The root and application Secrets are optional. */
 export async function readAccountSecrets(directory: string): Promise<AccountSecrets> {
-  const [system, replication, root, app, database] = await Promise.all([
-    readAccount(join(directory, "system")),
-    readAccount(join(directory, "system"), "repl-"),
-    readAccount(join(directory, "root"), "", readRawKey),
-    readAccount(join(directory, "app"), "", readRawKey),
-    readTrimmedKey(join(directory, "app"), "database"),
-  ]);
+  const system = readAccount(join(directory, "system"));
+  const replication = readAccount(join(directory, "system"), "repl-");
+  const root = readAccount(join(directory, "root"), "", readRawKey);
+  const app = readAccount(join(directory, "app"), "", readRawKey);
+  const database = readTrimmedKey(join(directory, "app"), "database");
   if (system === undefined)
     throw new Error(
       `the system Secret is not mounted at ${join(directory, "system")}, or has no username or password`,
@@ -51,7 +50,7 @@ export function createCachedSecretsReader(
     if (isDeepStrictEqual(secrets, await readAccountSecrets(directory))) cached = Promise.resolve(secrets);
     return secrets;
   };
-  setInterval(() => void read().catch(() => undefined), intervalMs).unref();
+  pollOnSharedTimer(() => void read().catch(() => undefined), intervalMs);
   return () => cached ?? read();
 }
 
@@ -81,21 +80,24 @@ function createPasswordTracker(): (account: MysqlCredentials) => MysqlCredential
   };
 }
 
-async function readAccount(
+function readAccount(
   directory: string,
   prefix = "",
   readPassword = readTrimmedKey,
-): Promise<MysqlCredentials | undefined> {
-  const [username, password] = await Promise.all([
-    readTrimmedKey(directory, `${prefix}username`),
-    readPassword(directory, `${prefix}password`),
-  ]);
+): MysqlCredentials | undefined {
+  const username = readTrimmedKey(directory, `${prefix}username`);
+  const password = readPassword(directory, `${prefix}password`);
   return username === undefined || password === undefined ? undefined : { username, password };
 }
 
-const readRawKey = (directory: string, name: string): Promise<string | undefined> =>
-  readFile(join(directory, name), "utf8").catch(() => undefined);
-
-async function readTrimmedKey(directory: string, name: string): Promise<string | undefined> {
-  return (await readRawKey(directory, name))?.trim();
+/** A Secret volume is in memory, so the read cannot block, and it costs much less than one on the thread pool. */
+function readRawKey(directory: string, name: string): string | undefined {
+  try {
+    return readFileSync(join(directory, name), "utf8");
+  } catch {
+    return undefined;
+  }
 }
+
+const readTrimmedKey = (directory: string, name: string): string | undefined =>
+  readRawKey(directory, name)?.trim();

@@ -18,12 +18,13 @@ import {
   summariseCorruption,
   type CorruptionRecord,
 } from "./corruptionRecord";
+import { buildGlobalStatusQuery } from "../sql";
 
 export const CORRUPTION_POLL_INTERVAL_MS = 1_000;
 export const CORRUPTION_QUERY_TIMEOUT_MS = 5_000;
 
 /** This is cheaper than scanning the log. */
-const LAST_LOG_WRITE_QUERY = "SHOW GLOBAL STATUS LIKE 'Error_log_latest_write'";
+const LAST_LOG_WRITE_QUERY = buildGlobalStatusQuery("Error_log_latest_write");
 const INNODB_ERRORS_QUERY = `SELECT DISTINCT LEFT(data, 250) message FROM performance_schema.error_log
   WHERE prio = 'Error' AND subsystem = 'InnoDB'`;
 

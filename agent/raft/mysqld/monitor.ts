@@ -27,7 +27,7 @@ import {
 } from "./nudge";
 import type { MysqldServer } from "../../mysqld/server";
 import { isMysqldDownError, type SqlRow } from "../../mysqld/connections/session";
-import { buildSemiSyncNudgeSql } from "../../mysqld/sql";
+import { buildGlobalStatusQuery, buildSemiSyncNudgeSql } from "../../mysqld/sql";
 import { isSourceOrReplicaCluster } from "../../replicaCluster/rows";
 import { SITE_SESSION_NAME } from "../../replicaCluster/sql";
 
@@ -40,6 +40,12 @@ const STALL_REPEAT_MS = 10_000;
 const AGENT_PAUSE_MS = 5_000;
 /** A new primary defers its own work this long, so that waiting clients can log in and commit first. */
 export const CLIENT_HEAD_START_MS = 150;
+
+const SEMI_SYNC_STATUS_QUERY = buildGlobalStatusQuery(
+  ...["status", "clients", "wait_sessions", "yes_tx", "tx_waits", "tx_wait_time"].map(
+    (name) => `Rpl_semi_sync_source_${name}`,
+  ),
+);
 
 export class PrimaryHealthMonitor {
   readonly writeProbe: WriteProbe;
@@ -175,7 +181,7 @@ export class PrimaryHealthMonitor {
     try {
       const [rows = [], replicas] = await this.server
         .session("monitor")
-        .batch(["SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_source%'", "SHOW REPLICAS"], 1_000);
+        .batch([SEMI_SYNC_STATUS_QUERY, "SHOW REPLICAS"], 1_000);
       this.unresponsiveSince = undefined;
       if (this.timer === undefined) return;
       const status = parseSemiSyncStatus(rows);

@@ -24,6 +24,7 @@ import {
   type CacheWarmingLogin,
 } from "./planLogins";
 import { logInToWarmCache, type MysqlLoginTransport } from "./login";
+import { pollOnSharedTimer } from "../../../runtime/pollTimer";
 
 const QUERY_TIMEOUT_MS = 10_000;
 /**
@@ -75,7 +76,7 @@ export class AuthCacheWarmer {
     private readonly server: MysqldServer,
     private readonly isResponsive: () => boolean,
   ) {
-    setInterval(() => void this.poll(), server.limits.secretPollMs).unref();
+    pollOnSharedTimer(() => void this.poll(), server.limits.secretPollMs);
   }
 
   /** Adds passwords, keyed by hash, of accounts that log in without TLS. Returns how many are now known. */

@@ -15,6 +15,7 @@ import {
 } from "./classify";
 import { buildSetLoginDelaysSql, type LoginDelay } from "./loginDelays";
 import { isMemberId } from "./memberAccount";
+import { buildGlobalStatusQuery } from "../../../mysqld/sql";
 
 export interface DumpThreadPort {
   /** Returns undefined if the client count changed while the sample was taken. */
@@ -29,7 +30,7 @@ export interface DumpThreadPort {
 }
 
 const TIMEOUT_MS = 1_000;
-const COUNT = "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_source_clients'";
+const COUNT = buildGlobalStatusQuery("Rpl_semi_sync_source_clients");
 
 export function createDumpThreadPort(server: MysqldServer): DumpThreadPort {
   // A primary keeps this session open, so it also works when clients have used up all connections.
