@@ -1,5 +1,5 @@
 /** Verifies a copy before it becomes a backup: mysqld opens it, and every InnoDB page passes its checksum. */
-import { createReadStream } from "node:fs";
+import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { getErrorMessage } from "../../utils/errorMessage";
 import { KeyringManager } from "../../lib/keyring/manager";
@@ -70,12 +70,12 @@ export async function findCorruptPage({
   const keys: MasterKeyLookup = encryption
     ? await new KeyringManager({ datadir, command, encryption }).loadBinlogKeys()
     : () => undefined;
-  async function* read(files: readonly string[], bytes: number): AsyncGenerator<Buffer> {
-    // A full buffer for each of many small files would keep the garbage collector busy.
-    const highWaterMark = Math.min(CHUNK_BYTES, bytes + 1);
+  const buffers = [Buffer.alloc(CHUNK_BYTES), Buffer.alloc(CHUNK_BYTES)] as const;
+  async function* read(files: readonly string[]): AsyncGenerator<Buffer> {
     for (const file of files)
-      for await (const chunk of createReadStream(join(datadir, file), { highWaterMark, signal })) {
-        progress?.addBytes((chunk as Buffer).length);
+      for await (const chunk of readAhead(join(datadir, file), buffers)) {
+        signal.throwIfAborted();
+        progress?.addBytes(chunk.length);
         yield chunk;
       }
   }
@@ -90,12 +90,28 @@ export async function findCorruptPage({
     "checking",
     checked.reduce((sum, { bytes }) => sum + bytes, 0),
   );
-  const tablespaces = others.map(({ name, bytes }) => ({ files: [name], bytes }));
-  for (const { files, bytes } of [{ files: system, bytes: Infinity }, ...tablespaces]) {
-    const { corruptPage } = await checkTablespace(read(files, bytes), keys);
+  for (const files of [system, ...others.map(({ name }) => [name])]) {
+    const { corruptPage } = await checkTablespace(read(files), keys);
     if (corruptPage) return { ...corruptPage, file: files.join(", ") };
   }
   return undefined;
+}
+
+/** Fills one buffer while the caller checks the other. New buffers would keep the garbage collector busy. */
+async function* readAhead(path: string, [first, second]: readonly [Buffer, Buffer]): AsyncGenerator<Buffer> {
+  const file = await open(path);
+  let reading = file.read(first);
+  try {
+    for (;;) {
+      const { buffer, bytesRead } = await reading;
+      if (bytesRead === 0) return;
+      reading = file.read(buffer === first ? second : first);
+      reading.catch(() => undefined); // The error is thrown where the promise is awaited.
+      yield buffer.subarray(0, bytesRead);
+    }
+  } finally {
+    await file.close(); // This waits for the read, so the buffers are free afterwards.
+  }
 }
 
 /** A shared tablespace holds many tables, and only the data dictionary knows which one owns an index. */

@@ -108,8 +108,10 @@ export const startBenchmarkJob = (
   { directory }: LoopbackCluster,
   command: string,
   config: object,
+  bundle?: string,
 ): BackupJobProcess =>
   startBackupJobProcess(directory, command, config, {
+    bundle,
     env: { [POD_ENV.memory]: String(2 * 2 ** 30), NODE_OPTIONS: "--max-semi-space-size=1" },
   });
 

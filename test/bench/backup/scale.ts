@@ -1,7 +1,8 @@
 /**
  * `make bench-backup SCALE=data` and `SCALE=tables`: backs up and restores one instance at a tenth of its size
  * and at its full size, and then builds a replica on an empty volume, as the rebuild operation does. Every copy
- * is compared with the source. Writes backup-data.json or backup-tables.json.
+ * is compared with the source. Writes backup-data.json or backup-tables.json. With `BASELINE=<commit>`, it also
+ * alternates full backups with those of that release.
  */
 import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -30,6 +31,7 @@ import {
   startSingleInstance,
 } from "./cluster";
 import { formatPhases, profileJob, type JobProfile } from "./jobProfile";
+import { buildReleasedPrograms } from "../../kit/process/releasedAgents";
 
 const NET = 190;
 const MIB = 2 ** 20;
@@ -84,6 +86,8 @@ const DATASETS: Readonly<Record<string, () => Dataset>> = {
 export async function measureAtScale(dimension: string): Promise<void> {
   const dataset = DATASETS[dimension]?.();
   if (!dataset) throw new Error(`SCALE must be data or tables; got ${dimension}`);
+  const commit = process.env["BASELINE"];
+  const baseline = commit && { commit, bundle: join(await buildReleasedPrograms(commit), "backup.js") };
   // Loading is not measured, so the source does not sync its files. The replica does.
   const { cluster, primary } = await startSingleInstance({ innodb_flush_method: "nosync" }, NET);
   try {
@@ -94,6 +98,7 @@ export async function measureAtScale(dimension: string): Promise<void> {
       await run.growTo(size);
       await run.backUpAndRestore();
     }
+    if (baseline) await run.compareWithRelease(baseline, readPositiveNumberFromEnv("ROUNDS", 2));
     await run.buildReplica();
     const name = `backup-${dimension}`;
     const falseFailovers = (await primary.status()).term - term;
@@ -150,6 +155,34 @@ class ScaleRun {
       await this.restore("differential restore", differential);
     }
     await rm(store.path, { recursive: true });
+  }
+
+  /** The release goes first in every other round, so that a drift of the machine's speed cancels out. */
+  async compareWithRelease(
+    { commit, bundle }: Record<"commit" | "bundle", string>,
+    rounds: number,
+  ): Promise<void> {
+    const timeBackup = async (name: string, program?: string): Promise<number> => {
+      const store = { kind: "directory", path: join(this.cluster.directory, "store") } as const;
+      await mkdir(store.path);
+      const options = { store, bytesPerSecond: UNLIMITED_BYTES_PER_SECOND, uid: "40000003" };
+      const config = prepareBackupJobConfig(this.cluster, this.primary, options);
+      const profile = await runTimedStep(`a backup with ${name}`, () =>
+        profileJob(startBenchmarkJob(this.cluster, "backup", config, program)),
+      );
+      printProgressLine(formatPhases(profile));
+      await rm(store.path, { recursive: true });
+      return profile.durationMs;
+    };
+    const speedups: number[] = [];
+    for (let round = 0; round < rounds; round += 1) {
+      const releaseMs = round % 2 === 0 ? await timeBackup(commit, bundle) : undefined;
+      const currentMs = await timeBackup("this checkout");
+      speedups.push((releaseMs ?? (await timeBackup(commit, bundle))) / currentMs);
+    }
+    const name = `${this.size} ${this.dataset.unit}: backup speed relative to ${commit}`;
+    this.resultRows.push(...summariseMeasurements(name, "ratio", speedups));
+    printProgressLine(`${name}: ${speedups.map((ratio) => ratio.toFixed(2)).join(", ")}`);
   }
 
   async buildReplica(): Promise<void> {

@@ -50,3 +50,16 @@ test.each([undefined, Buffer.alloc(32)])(
     expect(corruptPage).toEqual({ page: 1, fault: "key" });
   },
 );
+
+test.each([100, PAGE, PAGE + 7])(
+  "keeps nothing in a buffer of %i bytes that is overwritten",
+  async (size) => {
+    const file = readSampleTablespace("plain").fill(0, 4 * PAGE, 5 * PAGE);
+    const buffer = Buffer.alloc(size);
+    function* readIntoBuffer() {
+      for (let at = 0; at < file.length; at += size)
+        yield buffer.subarray(0, file.copy(buffer.fill(0), 0, at));
+    }
+    expect(await checkTablespace(readIntoBuffer(), sampleMasterKeys)).toEqual(await check(file));
+  },
+);

@@ -125,7 +125,7 @@ class PageScanner {
       decoded.readUInt32BE(OFFSET.number) === page && decoded.readUInt32BE(OFFSET.pageSpaceId) === spaceId;
     if (!isInPlace && this.mustExist(page)) return { page, fault: "misplaced" };
     if (page === 0) this.tablespaceKey = unwrapKey(decoded, this.layout, this.masterKeys);
-    if (page % pageBytes === 0) this.descriptorPage = decoded;
+    if (page % pageBytes === 0) this.descriptorPage = Buffer.from(decoded);
     this.pageCounts[result === "valid" ? "verified" : "withoutChecksum"] += 1;
     return undefined;
   }
@@ -148,7 +148,10 @@ class PageScanner {
   }
 }
 
-/** The tablespace must need no crash recovery. Chunks may have any size. @throws only what `chunks` throws */
+/**
+ * The tablespace must need no crash recovery. Chunks may have any size, and may be overwritten once the next one
+ * is requested. @throws only what `chunks` throws
+ */
 export async function checkTablespace(
   chunks: AsyncIterable<Buffer> | Iterable<Buffer>,
   masterKeys: MasterKeyLookup,
@@ -157,17 +160,17 @@ export async function checkTablespace(
   let rest: Buffer = Buffer.alloc(0);
   for await (const chunk of chunks) {
     rest = rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
-    if (scanner === undefined) {
-      if (rest.length < OFFSET.extents) continue;
+    if (scanner === undefined && rest.length >= OFFSET.extents) {
       const layout = parseLayout(rest);
       if (layout === undefined) break;
       scanner = new PageScanner(layout, masterKeys);
     }
-    const { pageBytes } = scanner.layout;
-    for (; rest.length >= pageBytes; rest = rest.subarray(pageBytes)) {
-      const corruptPage = scanner.check(rest.subarray(0, pageBytes));
+    while (scanner && rest.length >= scanner.layout.pageBytes) {
+      const corruptPage = scanner.check(rest.subarray(0, scanner.layout.pageBytes));
       if (corruptPage) return { ...scanner.pageCounts, corruptPage };
+      rest = rest.subarray(scanner.layout.pageBytes);
     }
+    rest = Buffer.from(rest);
   }
   if (scanner === undefined)
     return { verified: 0, withoutChecksum: 0, corruptPage: { page: 0, fault: "header" } };

@@ -1,7 +1,8 @@
 /** Describes a data directory by the pages in which it differs from a full backup. */
 import { crc32 } from "node:zlib";
 import type { DataDirectoryEntry, DataFileReader } from "../backups/tar";
-import { alignToPages, BasePageHashes, PAGE_BYTES } from "./pageHashes";
+import { PAGE_BYTES } from "./hashThread";
+import { alignToPages, BasePageHashes } from "./pageHashes";
 import { encodeRecord } from "./records";
 
 /**

@@ -2,26 +2,13 @@
  * A full backup stores a hash of every page, so that a differential backup can find the changed pages without
  * downloading the data. The hashes take 1 GiB per TiB, so they are only ever streamed.
  */
-import { hash } from "node:crypto";
 import { ByteReader } from "../../binlog/byteReader";
 import type { DataFileReader } from "../backups/tar";
+import { countPages, HASH_BYTES, hashPages, PAGE_BYTES, PageHashThread } from "./hashThread";
 import { encodeRecord, readExactly, readRecord } from "./records";
 
-/** Part of the stored format. Every file is divided in this way, whatever its InnoDB page size. */
-export const PAGE_BYTES = 2 ** 14;
-/** Part of the stored format: the length to which SHA-256 is truncated. */
-const HASH_BYTES = 16;
-
-const countPages = (bytes: number): number => Math.ceil(bytes / PAGE_BYTES);
-
-function hashPages(chunk: Buffer): Buffer {
-  const hashes = Buffer.alloc(countPages(chunk.length) * HASH_BYTES);
-  for (let page = 0; page * PAGE_BYTES < chunk.length; page += 1) {
-    const content = chunk.subarray(page * PAGE_BYTES, (page + 1) * PAGE_BYTES);
-    hash("sha256", content, "buffer").copy(hashes, page * HASH_BYTES, 0, HASH_BYTES);
-  }
-  return hashes;
-}
+/** The number of chunks that may wait for their hashes, so that the thread does not run out of work. */
+const MAX_PENDING_CHUNKS = 4;
 
 /** Regroups a file's chunks so that each starts at a page boundary. Aligned chunks are not copied. */
 export async function* alignToPages(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
@@ -41,15 +28,24 @@ export async function recordPageHashes<Result>(
   write: (bytes: Buffer) => Promise<void>,
   consume: (readFile: DataFileReader) => Promise<Result>,
 ): Promise<Result> {
-  const result = await consume(async function* (entry) {
-    await write(encodeRecord({ type: "file", name: entry.name, bytes: entry.bytes }));
-    for await (const chunk of alignToPages(readFile(entry))) {
-      await write(hashPages(chunk));
-      yield chunk;
-    }
-  });
-  await write(encodeRecord({ type: "end" }));
-  return result;
+  const thread = new PageHashThread();
+  try {
+    const result = await consume(async function* (entry) {
+      await write(encodeRecord({ type: "file", name: entry.name, bytes: entry.bytes }));
+      const pending: Promise<Buffer>[] = [];
+      for await (const chunk of alignToPages(readFile(entry))) {
+        const hashes = thread.hash(chunk);
+        hashes.catch(() => undefined); // The error is thrown where the promise is awaited.
+        if (pending.push(hashes) > MAX_PENDING_CHUNKS) await write((await pending.shift()) as Buffer);
+        yield chunk;
+      }
+      for (const hashes of pending) await write(await hashes);
+    });
+    await write(encodeRecord({ type: "end" }));
+    return result;
+  } finally {
+    await thread.close();
+  }
 }
 
 /** The order of `listDataDirectory`, in which `a/b` comes before `a.ibd`. */

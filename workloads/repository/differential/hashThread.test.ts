@@ -1,0 +1,21 @@
+import { randomBytes } from "node:crypto";
+import { expect, onTestFinished, test } from "vitest";
+import { hashPages, PAGE_BYTES, PageHashThread } from "./hashThread";
+
+test("the thread returns the hashes of hashPages, also for partial pages and views of a larger buffer", async () => {
+  const thread = new PageHashThread();
+  onTestFinished(() => thread.close());
+  const data = randomBytes(70 * PAGE_BYTES);
+  const lengths = [64 * PAGE_BYTES, 0, 9 * PAGE_BYTES + 1, 100, 8 * PAGE_BYTES];
+  const chunks = lengths.map((length, offset) => data.subarray(offset, offset + length));
+  expect(await Promise.all(chunks.map((chunk) => thread.hash(chunk)))).toEqual(chunks.map(hashPages));
+});
+
+test("closing the thread rejects pending and later chunks", async () => {
+  const thread = new PageHashThread();
+  const chunk = Buffer.alloc(64 * PAGE_BYTES);
+  const pending = expect(thread.hash(chunk)).rejects.toThrow("was stopped");
+  await thread.close();
+  await pending;
+  await expect(thread.hash(chunk)).rejects.toThrow("was stopped");
+});

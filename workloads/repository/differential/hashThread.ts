@@ -1,0 +1,63 @@
+/**
+ * Hashes pages on another thread. SHA-256 is most of a full backup's CPU time, and the main thread already hashes
+ * the stored parts. The asynchronous digest of Node.js would cost more for each page than it saves.
+ */
+import { hash } from "node:crypto";
+import { Worker } from "node:worker_threads";
+
+/** Part of the stored format. Every file is divided in this way, whatever its InnoDB page size. */
+export const PAGE_BYTES = 2 ** 14;
+/** Part of the stored format: the length to which SHA-256 is truncated. */
+export const HASH_BYTES = 16;
+/** A smaller chunk takes less time to hash than to send. */
+const MIN_THREAD_CHUNK_BYTES = 8 * PAGE_BYTES;
+
+export const countPages = (bytes: number): number => Math.ceil(bytes / PAGE_BYTES);
+
+export function hashPages(chunk: Buffer): Buffer {
+  const hashes = Buffer.alloc(countPages(chunk.length) * HASH_BYTES);
+  for (let page = 0; page * PAGE_BYTES < chunk.length; page += 1) {
+    const content = chunk.subarray(page * PAGE_BYTES, (page + 1) * PAGE_BYTES);
+    hash("sha256", content, "buffer").copy(hashes, page * HASH_BYTES, 0, HASH_BYTES);
+  }
+  return hashes;
+}
+
+/** The equivalent of `hashPages`. It is source text so that the thread does not load the Job's whole bundle. */
+const THREAD_SOURCE = `
+  const { hash } = require("node:crypto");
+  const { parentPort } = require("node:worker_threads");
+  parentPort.on("message", (chunk) => {
+    let hashes = "";
+    for (let at = 0; at < chunk.length; at += ${PAGE_BYTES})
+      hashes += hash("sha256", chunk.subarray(at, at + ${PAGE_BYTES})).slice(0, ${2 * HASH_BYTES});
+    parentPort.postMessage(hashes);
+  });`;
+
+/** The thread starts with the first large chunk, and runs until `close`. */
+export class PageHashThread {
+  private worker: Worker | undefined;
+  private failure: Error | undefined;
+  private readonly pending: { resolve(hashes: Buffer): void; reject(error: Error): void }[] = [];
+
+  /** Returns the result of `hashPages`. The thread receives a copy of the chunk. */
+  async hash(chunk: Buffer): Promise<Buffer> {
+    if (chunk.length < MIN_THREAD_CHUNK_BYTES) return hashPages(chunk);
+    if (this.failure) throw this.failure;
+    this.worker ??= new Worker(THREAD_SOURCE, { eval: true, execArgv: [] })
+      .on("message", (hashes: string) => this.pending.shift()?.resolve(Buffer.from(hashes, "hex")))
+      .on("error", (error) => this.fail(error));
+    this.worker.postMessage(chunk);
+    return new Promise((resolve, reject) => this.pending.push({ resolve, reject }));
+  }
+
+  async close(): Promise<void> {
+    this.fail(new Error("the thread that hashes pages was stopped"));
+    await this.worker?.terminate();
+  }
+
+  private fail(error: Error): void {
+    this.failure ??= error;
+    for (const { reject } of this.pending.splice(0)) reject(error);
+  }
+}
