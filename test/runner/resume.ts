@@ -42,7 +42,8 @@ export async function runResumableSteps(
     const outcome = await step.run(step.timeoutMinutes, (output) =>
       writeFileSync(getPath(step, "log"), output),
     );
-    const result = { ...outcome, name: step.name, timeoutMinutes: (Date.now() - from) / 60_000, commit };
+    const minutes = (Date.now() - from) / 60_000;
+    const result: RecordedStepResult = { ...outcome, name: step.name, minutes, commit };
     writeFileSync(getPath(step, "partial"), JSON.stringify(result, undefined, 2));
     renameSync(getPath(step, "partial"), getPath(step, "json"));
     print(`  ${formatTestTotals([result])}${result.failed > 0 ? `; see ${getPath(step, "log")}` : ""}`);
