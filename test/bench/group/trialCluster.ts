@@ -54,6 +54,10 @@ export class GroupReplicationTrialCluster implements FailoverTrialCluster {
     return this.endpointSlice.changedAt;
   }
 
+  readAddress(instance: string): Promise<string> {
+    return Promise.resolve(this.group.getMember(instance).address);
+  }
+
   async prepareFault(fault: FailoverTrialFault, primary: string): Promise<() => Promise<InjectedFault>> {
     if (!isFaultSupportedByBaseline(fault))
       throw new Error(`fault ${fault} is not supported on the Group Replication baseline`);

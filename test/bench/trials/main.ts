@@ -2,7 +2,7 @@
  * `make bench-failover`: injects each fault into Porpoise and Group Replication, interleaved in one run.
  *
  * - N=100: trials per scenario. PEER_N sets the number for each baseline and defaults to N.
- * - ROWS=a,b: the scenarios to run. Defaults to all.
+ * - ROWS=a,b: the scenarios to run. Defaults to all without a backlog; ROWS=lagging selects the others.
  * - PEERS=none|tuned|default|all: the Group Replication baselines.
  * - RESUME=1: continues the previous run, or docs/figures/failover.csv on another machine.
  * - MINUTES=n: stops after this time.

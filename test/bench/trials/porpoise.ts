@@ -110,6 +110,10 @@ export class PorpoiseTrialCluster implements FailoverTrialCluster {
     return Math.max(this.primarySlice.changedAt, this.replicaSlice.changedAt);
   }
 
+  async readAddress(instance: string): Promise<string> {
+    return (await this.listPods()).find((pod) => pod.instance === instance)?.ip ?? "";
+  }
+
   async prepareFault(fault: FailoverTrialFault, primary: string): Promise<() => Promise<InjectedFault>> {
     const pod = (await readInstancePods(this.ref)).find(({ instance }) => instance === primary);
     if (!pod) throw new Error(`the pod of instance ${primary} was not found`);

@@ -13,7 +13,12 @@ import {
   computeSafetyTotals,
   listTrialDurations,
 } from "./report";
-import { isFaultSupportedByBaseline, FAILOVER_SCENARIO_NAMES, FAILOVER_SCENARIOS } from "./scenarios";
+import {
+  hasBacklog,
+  isFaultSupportedByBaseline,
+  FAILOVER_SCENARIO_NAMES,
+  FAILOVER_SCENARIOS,
+} from "./scenarios";
 import { renderSvgText } from "../../kit/command/svg";
 
 const golden = (file: string): string => join(__dirname, "testdata", file);
@@ -108,7 +113,7 @@ test("a short run does not replace the published results of a full run", () => {
 /** Guards against a short run overwriting the results that the documentation cites. */
 test("the published results come from one commit and have enough trials for every scenario", () => {
   const published = parseTrialCsv(readFileSync(join(PUBLISHED_RESULTS_DIRECTORY, "failover.csv"), "utf8"));
-  for (const name of PUBLISHED_FAILOVER_ROWS) {
+  for (const name of PUBLISHED_FAILOVER_ROWS.filter((row) => !hasBacklog(row))) {
     expect(listTrialDurations(published, name, "porpoise").length, name).toBeGreaterThanOrEqual(20);
     if (
       FAILOVER_SCENARIO_NAMES.some(

@@ -5,6 +5,7 @@ import type { FailoverTrialRecord } from "./trialLog";
 import {
   REJOIN_TIME_ROW,
   formatFailoverRowName,
+  hasBacklog,
   TRIAL_CLUSTER_NAMES,
   FAILOVER_SCENARIO_NAMES,
   type TrialClusterName,
@@ -80,9 +81,9 @@ export function computeSafetyTotals(trials: readonly FailoverTrialRecord[]): Fai
   };
 }
 
-/** Returns the SVG chart of Porpoise's failover phases. */
+/** Returns the SVG chart of Porpoise's failover phases. A backlog would dwarf the other bars. */
 export function renderFailoverChart(trials: readonly FailoverTrialRecord[]): string {
-  const stacks = FAILOVER_SCENARIO_NAMES.map((name) => ({
+  const stacks = FAILOVER_SCENARIO_NAMES.filter((name) => !hasBacklog(name)).map((name) => ({
     scenario: name,
     durationsByTrial: selectSuccessfulTrials(trials, name, "porpoise").flatMap(
       ({ phasesMs }) => phasesMs ?? [],

@@ -59,7 +59,9 @@ test("completed trials are not scheduled again", () => {
 });
 
 test("parses ROWS and PEERS and rejects unknown values", () => {
-  expect(parseScenarioSelection("")).toEqual(FAILOVER_SCENARIO_NAMES);
+  expect([...parseScenarioSelection(""), ...parseScenarioSelection("lagging")]).toEqual(
+    FAILOVER_SCENARIO_NAMES,
+  );
   expect(parseScenarioSelection("partition, mysqld-sigkill")).toEqual(["mysqld-sigkill", "partition"]);
   expect(parseScenarioSelection("ex-primary-back")).toEqual(["mysqld-sigkill-8-writers"]);
   expect(() => parseScenarioSelection("sigkil")).toThrow("unknown scenario sigkil");

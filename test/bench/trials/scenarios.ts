@@ -30,6 +30,8 @@ export const POD_TERMINATING_FAULTS: readonly FailoverTrialFault[] = [
 export interface FailoverScenario {
   readonly fault: FailoverTrialFault;
   readonly writers: number;
+  /** Both replicas have a backlog when the fault is injected. Such a trial takes about a minute. */
+  readonly hasBacklog?: true;
 }
 
 /** The scenarios, keyed by their published row names. With one writer, the cluster is almost idle. */
@@ -45,9 +47,15 @@ export const FAILOVER_SCENARIOS = {
   partition: { fault: "cable-pulled", writers: 8 },
   switchover: { fault: "transfer", writers: 8 },
   "clients-cut": { fault: "clients-cut", writers: 8 },
+  "lagging-mysqld-sigkill": { fault: "mysqld-sigkill", writers: 8, hasBacklog: true },
+  "lagging-pod-deleted": { fault: "pod-deleted", writers: 8, hasBacklog: true },
+  "lagging-node-lost": { fault: "node-lost", writers: 8, hasBacklog: true },
 } as const satisfies Record<string, FailoverScenario>;
 export type FailoverScenarioName = keyof typeof FAILOVER_SCENARIOS;
 export const FAILOVER_SCENARIO_NAMES = Object.keys(FAILOVER_SCENARIOS) as FailoverScenarioName[];
+
+export const hasBacklog = (name: string): boolean =>
+  (FAILOVER_SCENARIOS as Readonly<Record<string, FailoverScenario>>)[name]?.hasBacklog === true;
 
 /** The row for the former primary's rejoin time, which is measured during the trials of another scenario. */
 export const REJOIN_TIME_ROW = { row: "ex-primary-back", of: "mysqld-sigkill-8-writers" } as const;
@@ -67,13 +75,15 @@ export const formatTrialKey = ({ row, subject }: ScheduledTrial): string =>
   formatFailoverRowName(row, subject);
 
 /**
- * Parses `ROWS`, a comma-separated list of scenarios. An empty list selects all. Throws for an unknown name.
+ * Parses `ROWS`, a comma-separated list of scenarios. An empty list selects those without a backlog, and
+ * "lagging" those with one. Throws for an unknown name.
  */
 export function parseScenarioSelection(text: string): FailoverScenarioName[] {
+  if (text === "lagging") return FAILOVER_SCENARIO_NAMES.filter(hasBacklog);
   const words = text.split(",").map((word) => word.trim());
   const known = words.filter((word) => word !== "").map(resolveScenario);
   return known.length === 0
-    ? [...FAILOVER_SCENARIO_NAMES]
+    ? FAILOVER_SCENARIO_NAMES.filter((row) => !hasBacklog(row))
     : FAILOVER_SCENARIO_NAMES.filter((row) => known.includes(row));
 }
 

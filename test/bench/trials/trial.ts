@@ -13,12 +13,14 @@ import type { FailoverTrialRecord } from "./trialLog";
 import {
   POD_TERMINATING_FAULTS,
   FAILOVER_SCENARIOS,
+  hasBacklog,
   type FailoverTrialFault,
   type FailoverScenarioName,
 } from "./scenarios";
 import type { FailoverTrialCluster } from "./trialCluster";
 import type { PrimaryAndTerm } from "../../kit/faults/incident";
 import type { InjectedFault } from "../../kit/faults/names";
+import { createReplicaBacklog } from "./replicaBacklog";
 
 /** Group Replication with default settings takes 22 s to elect a primary. */
 const FAILOVER_TIMEOUT_MS = 90_000;
@@ -70,6 +72,8 @@ export async function runFailoverTrial(options: FailoverTrialOptions): Promise<F
   let recovery: Recovery;
   try {
     await sleep(WARM_UP_MS.min + random() * WARM_UP_MS.spread);
+    if (hasBacklog(scenario))
+      await createReplicaBacklog(subject.target, await subject.readAddress(primaryBefore.primary));
     const injected = await inject();
     if (PLANNED_FAULTS.includes(fault)) await sleep(POLLING_PAUSE_MS);
     recovery = await waitForRecovery(options, primaryBefore, injected);

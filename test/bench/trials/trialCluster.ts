@@ -25,6 +25,7 @@ export interface FailoverTrialCluster {
   waitUntilHealthy(deadlineMs: number): Promise<PrimaryAndTerm>;
   /** Returns when an endpoint of the cluster's Services last changed, in epoch milliseconds. */
   getLastEndpointChange(): number;
+  readAddress(instance: string): Promise<string>;
   /** Does the lookups for a fault in advance, and returns a function that injects it. */
   prepareFault(fault: FailoverTrialFault, primary: string): Promise<() => Promise<InjectedFault>>;
   /**
