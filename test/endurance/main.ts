@@ -39,7 +39,13 @@ import { createSeededRandom } from "../kit/random";
 import { sleep, waitFor } from "../kit/waits";
 import { loadProductionExample } from "../samples/productionExample";
 import type { LoadTaskResult } from "./applicationLoad";
-import { buildCompletenessQuery, countDocuments, ENDURANCE_CLUSTER, loadDataset, SYSBENCH_USER } from "./dataset";
+import {
+  buildCompletenessQuery,
+  countDocuments,
+  ENDURANCE_CLUSTER,
+  loadDataset,
+  SYSBENCH_USER,
+} from "./dataset";
 import { RECOVERY_TIMEOUT_MS, runIncident, runOperation } from "./incidents";
 import { EnduranceObserver } from "./observer";
 import { planIncidents } from "./plan";
@@ -107,6 +113,10 @@ async function runLoadAndIncidents(writers: WriteLoadGenerator, sandbox: Product
   const loadExit = once(load, "close");
   const loadResults: LoadTaskResult[] = [];
   createInterface(load.stdout!).on("line", (line) => loadResults.push(JSON.parse(line) as LoadTaskResult));
+
+  await waitFor("the load to start", { deadlineMs: 3 * MINUTE_MS }, () =>
+    loadResults.length > 0 ? { value: undefined } : "no task has finished",
+  );
 
   const incidents: FinishedIncident[] = [];
   const startedAtMs = Date.now();

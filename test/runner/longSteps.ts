@@ -121,6 +121,7 @@ export const listLongTestSteps = (): readonly TestStep[] => [
   ...defineFileSteps("changes", "test/e2e/changes"),
   defineDrillStep(),
   defineMakeStep("test-model-sandbox", 240),
+  defineMakeStep("test-endurance", 240),
   ...RELEASES.map((release) => defineMakeStep(`test-upgrade FROM=${release}`, 60)),
   ...defineFileSteps("first-steps", "test/firstSteps"),
 ];
