@@ -284,6 +284,15 @@ function buildAutoscalerAnnotations({ podAffinity }: V1Affinity = {}): Record<st
 const buildIdentityLabel = ({ location }: ResolvedBackupStore): Record<string, string> =>
   location.azure && location.secretName === undefined ? { "azure.workload.identity/use": "true" } : {};
 
+/**
+ * As in the agent, a small young generation frees the garbage from streaming sooner. V8 counts a backup's buffers
+ * towards the size of the old generation, and with the default size would collect it for every 10 MiB of data.
+ */
+export const listJobNodeOptions = (command: string): string[] => [
+  "--max-semi-space-size=1",
+  ...(command === "backup" ? ["--initial-old-space-size=96"] : []),
+];
+
 const buildBaseContainer = (
   input: BackupCommandInput,
   resources: V1ResourceRequirements,
@@ -291,8 +300,7 @@ const buildBaseContainer = (
   name: "backup",
   invocation: {
     bundle: "backup.js",
-    // As in the agent, a small young generation frees the garbage from streaming sooner.
-    nodeOptions: ["--max-semi-space-size=1"],
+    nodeOptions: listJobNodeOptions(input.command),
     args: [input.command, `${CONFIG.directory}/${CONFIG.file}`],
     files: listRequiredFiles(input),
   },

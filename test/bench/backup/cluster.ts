@@ -17,6 +17,7 @@ import {
   type LoopbackInstance,
 } from "../../kit/process/cluster";
 import { initialiseCluster } from "../../kit/loopback/steps";
+import { listJobNodeOptions } from "../../../capabilities/backup/jobs/jobs";
 
 /** The memory settings of a 1 GiB pod. Clones between members have no rate limit. */
 export const BENCHMARK_MYSQL_OPTIONS = {
@@ -103,16 +104,17 @@ export class BackupBenchmarkCluster {
   }
 }
 
-/** Starts a Job with the memory limit and the Node.js option that its pod has. */
+/** Starts a Job with the memory limit and the Node.js options that its pod has, or had in an earlier release. */
 export const startBenchmarkJob = (
   { directory }: LoopbackCluster,
   command: string,
   config: object,
-  bundle?: string,
+  releasedBundle?: string,
 ): BackupJobProcess =>
   startBackupJobProcess(directory, command, config, {
-    bundle,
-    env: { [POD_ENV.memory]: String(2 * 2 ** 30), NODE_OPTIONS: "--max-semi-space-size=1" },
+    bundle: releasedBundle,
+    nodeOptions: releasedBundle ? ["--max-semi-space-size=1"] : listJobNodeOptions(command),
+    env: { [POD_ENV.memory]: String(2 * 2 ** 30) },
   });
 
 export async function startSingleInstance(

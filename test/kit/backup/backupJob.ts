@@ -84,6 +84,7 @@ export interface BackupJobProcessOptions {
   /** A command prefix, such as the `nsenter …` in `nsenter … node backup.js`. */
   readonly commandPrefix?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
+  readonly nodeOptions?: readonly string[];
   /** The bundle to run. Defaults to that of this checkout. */
   readonly bundle?: string;
 }
@@ -93,7 +94,12 @@ export function startBackupJobProcess(
   directory: string,
   command: string,
   config: object,
-  { commandPrefix = [], env: extraEnv = {}, bundle = PROGRAM }: BackupJobProcessOptions = {},
+  {
+    commandPrefix = [],
+    env: extraEnv = {},
+    nodeOptions = [],
+    bundle = PROGRAM,
+  }: BackupJobProcessOptions = {},
 ): BackupJobProcess {
   const temporary = join(directory, "tmp");
   mkdirSync(temporary, { recursive: true });
@@ -105,7 +111,14 @@ export function startBackupJobProcess(
     PORPOISE_TERMINATION_LOG: "/dev/null",
     ...extraEnv,
   };
-  const [first = POD_NODE_BINARY, ...rest] = [...commandPrefix, POD_NODE_BINARY, bundle, command, file];
+  const [first = POD_NODE_BINARY, ...rest] = [
+    ...commandPrefix,
+    POD_NODE_BINARY,
+    ...nodeOptions,
+    bundle,
+    command,
+    file,
+  ];
   return new BackupJobProcess(spawn(first, rest, { env, stdio: ["ignore", "pipe", "pipe"] }));
 }
 

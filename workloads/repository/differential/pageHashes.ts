@@ -8,7 +8,7 @@ import { countPages, HASH_BYTES, hashPages, PAGE_BYTES, PageHashThread } from ".
 import { encodeRecord, readExactly, readRecord } from "./records";
 
 /** The number of chunks that may wait for their hashes, so that the thread does not run out of work. */
-const MAX_PENDING_CHUNKS = 4;
+const MAX_PENDING_CHUNKS = 12;
 
 /** Regroups a file's chunks so that each starts at a page boundary. Aligned chunks are not copied. */
 export async function* alignToPages(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
