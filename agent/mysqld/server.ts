@@ -163,6 +163,7 @@ export class MysqldServer {
     this.corruption = new CorruptionMonitor({
       datadir,
       query: (sql) => this.session("corruption").query(sql, CORRUPTION_QUERY_TIMEOUT_MS),
+      queryShared: (sql) => this.session("observe").query(sql, CORRUPTION_QUERY_TIMEOUT_MS),
       lastCrash: () => this.lastCrash,
       log,
     });

@@ -55,7 +55,8 @@ function createServer() {
   const lastCrash = () => ({ at: "then", errors: server.crash });
   return {
     server,
-    startAgent: () => new CorruptionMonitor({ datadir, query, lastCrash, log: () => undefined }),
+    startAgent: () =>
+      new CorruptionMonitor({ datadir, query, queryShared: query, lastCrash, log: () => undefined }),
   };
 }
 

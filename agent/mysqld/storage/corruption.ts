@@ -35,6 +35,8 @@ export interface CorruptionMonitorDependencies {
   readonly datadir: string;
   /** @throws the server's error, also after a timeout */
   readonly query: (sql: string) => Promise<readonly SqlRow[]>;
+  /** Runs a quick query on a session that is open anyway, so that a healthy member needs no other. */
+  readonly queryShared: (sql: string) => Promise<readonly SqlRow[]>;
   readonly lastCrash: () => { readonly at: string; readonly errors: readonly string[] } | undefined;
   readonly log: (text: string, fields?: Record<string, unknown>) => void;
 }
@@ -78,8 +80,8 @@ export class CorruptionMonitor {
   }
 
   private async readErrorLog(): Promise<void> {
-    const { query } = this.dependencies;
-    const lastWrite = (await query(LAST_LOG_WRITE_QUERY))[0]?.["Value"];
+    const { query, queryShared } = this.dependencies;
+    const lastWrite = (await queryShared(LAST_LOG_WRITE_QUERY))[0]?.["Value"];
     const rows = lastWrite === this.lastLogWrite ? [] : await query(INNODB_ERRORS_QUERY);
     this.lastLogWrite = lastWrite;
     const spaces = rows.flatMap(({ message }) => parseCorruptionMessage(String(message))?.space ?? []);
