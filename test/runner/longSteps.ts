@@ -19,6 +19,7 @@ const SKIP_REASONS: readonly (readonly [RegExp, string])[] = [
   [/ > .*Velero/, "VELERO and VELERO_AWS_PLUGIN are not set to Velero's binaries"],
   [/objectStores.* > .*wrong credentials/, "this emulator does not check credentials"],
   [/migration\/(onlineMigration|parallelCopy|sourceActivity)\./, "it applies only to other kinds of source"],
+  [/externalAcknowledgers.* > performance_schema=OFF/, "it needs the Performance Schema"],
   [/drills\.test\./, "it passed before the run was resumed"],
   [/firstSteps\/sandbox\./, "this machine cannot run the sandbox"],
 ];
