@@ -18,7 +18,7 @@ const PAUSE_PER_READ_TIME = 4;
 export async function keepProgramCodeResident(): Promise<never> {
   const buffer = Buffer.allocUnsafe(1 << 20);
   let scannedAtRefresh = -Infinity;
-  for (let pauseMs = CHECK_INTERVAL_MS; ; ) {
+  for (let pauseMs = CHECK_INTERVAL_MS; ;) {
     await sleep(pauseMs, undefined, { ref: false });
     const startMs = performance.now();
     const scanned = parseScannedFilePages(readVmstat());
