@@ -126,7 +126,7 @@ export abstract class ManagedMysqld implements MemberMysqld {
       CORRUPTION_POLL_INTERVAL_MS,
     );
     const { keyring, limits } = this.server;
-    if (keyring) pollOnSharedTimer(() => void keyring.resealIfKeyChanged(), limits.secretPollMs);
+    if (keyring) setInterval(() => void keyring.resealIfKeyChanged(), limits.secretPollMs).unref();
     if (keyring) watchTablespaceEncryption(this.server, isResponsive);
   }
 

@@ -7,7 +7,6 @@ import { readFile } from "node:fs/promises";
 import * as path from "node:path";
 import { getErrorMessage } from "../../utils/errorMessage";
 import type { AgentLogger } from "../runtime/log";
-import { pollOnSharedTimer } from "../runtime/pollTimer";
 
 export interface AgentCertificates {
   readonly cert: Buffer;
@@ -49,15 +48,16 @@ export async function watchCertificates(
     log.info({ directory }, "certificates renewed");
     for (const listener of listeners) listener(next);
   };
-  const close = pollOnSharedTimer(() => {
+  const timer = setInterval(() => {
     reload().catch((error: unknown) =>
       log.warn({ directory, error: getErrorMessage(error) }, "failed to read the certificates"),
     );
   }, intervalMs);
+  timer.unref();
   return {
     current: () => current,
     onChange: (listener) => void listeners.push(listener),
-    close,
+    close: () => clearInterval(timer),
   };
 }
 

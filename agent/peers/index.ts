@@ -10,7 +10,6 @@ import { probePeer, type HandshakeResult } from "./handshake";
 import { isOperatorManagedCa } from "./identity";
 import { PeerConnection, type LocalAgentCallbacks, type PeerConnectionOptions } from "./peer";
 import { MemberAddresses } from "./memberAddresses";
-import { pollOnSharedTimer } from "../runtime/pollTimer";
 
 export { createAddressCache, createSystemResolver, type PeerAddressCache } from "./addressCache";
 export { watchCertificates, type CertificateSource } from "./certificates";
@@ -78,14 +77,14 @@ export function createPeerNetwork(options: PeerNetworkOptions): PeerNetwork {
 class PeerSet implements PeerNetwork {
   private readonly peers = new Map<string, PeerConnection>();
   private readonly memberAddresses = new MemberAddresses();
-  private readonly stopKeepAlives: (() => void) | undefined;
+  private readonly keepAliveTimer: NodeJS.Timeout | undefined;
   private readonly localAgent: LocalAgentCallbacks = { getMysqldPort: () => undefined };
   private instances: readonly string[] = [];
 
   constructor(private readonly options: PeerNetworkOptions) {
     const intervalMs = options.keepAliveIntervalMs ?? 5_000;
     if (intervalMs > 0)
-      this.stopKeepAlives = pollOnSharedTimer(() => this.keepConnectionsAlive(), intervalMs);
+      this.keepAliveTimer = setInterval(() => this.keepConnectionsAlive(), intervalMs).unref();
     options.certificates.onChange(() => {
       for (const peer of this.peers.values()) peer.reset();
     });
@@ -168,7 +167,7 @@ class PeerSet implements PeerNetwork {
   }
 
   close(): void {
-    this.stopKeepAlives?.();
+    clearInterval(this.keepAliveTimer);
     for (const peer of this.peers.values()) peer.close();
   }
 

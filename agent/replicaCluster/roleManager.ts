@@ -54,7 +54,6 @@ import {
   buildForcedPromotionRow,
   type WriterHistoryRow,
 } from "./writer";
-import { pollOnSharedTimer } from "../runtime/pollTimer";
 
 const POLL_INTERVAL_MS = 1_000;
 const QUERY_TIMEOUT_MS = 10_000;
@@ -99,7 +98,7 @@ export class SiteRoleManager {
   ) {
     this.channelManager = new SiteChannelManager(server);
     this.remoteCluster = new RemoteClusterMonitor(server);
-    pollOnSharedTimer(() => this.tick(), POLL_INTERVAL_MS);
+    setInterval(() => this.tick(), POLL_INTERVAL_MS).unref();
   }
 
   get blocksWrites(): boolean {

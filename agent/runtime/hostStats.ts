@@ -7,7 +7,6 @@ import { opendir, readdir, readFile, stat, statfs } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { POD_PATHS } from "../../api/wire/paths";
-import { pollOnSharedTimer } from "./pollTimer";
 
 export interface HostStats {
   disk(): MemberStatus["disk"];
@@ -58,8 +57,8 @@ export function watchHostStats(directory: string, intervalMs = 10_000): HostStat
     supervisor = pages === undefined ? undefined : Number(pages) * PAGE_BYTES;
   };
   void sample();
-  const close = pollOnSharedTimer(() => void sample(), intervalMs);
-  return { disk: () => disk, supervisorRssBytes: () => supervisor, close };
+  const timer = setInterval(() => void sample(), intervalMs).unref();
+  return { disk: () => disk, supervisorRssBytes: () => supervisor, close: () => clearInterval(timer) };
 }
 
 /** Resident memory without shared and file-mapped pages, or undefined if the process has exited. */

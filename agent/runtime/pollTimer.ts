@@ -1,6 +1,6 @@
 /**
- * Polls with the same interval share a timer, because waking an idle process costs more CPU than a typical
- * poll.
+ * Shared timer for frequent polls. Waking an idle process costs more CPU than a typical poll, so polls are
+ * batched.
  */
 
 export const SHARED_POLL_INTERVAL_MS = 200;

@@ -20,7 +20,6 @@ import { type KeyedPlan, detectAccountDrift, type AccountDrift } from "./detectD
 import { inspectDeclaredAccounts } from "./inspect";
 import { createPasswordLengthEnforcer } from "./passwordLength";
 import { buildDeclaredResourceState, retainUnchangedResourceStates } from "./report";
-import { pollOnSharedTimer } from "../../runtime/pollTimer";
 
 /** Long enough for a DROP DATABASE that waits for a transaction. */
 const QUERY_TIMEOUT_MS = 60_000;
@@ -55,7 +54,7 @@ export class DeclaredAccountsReconciler {
     private readonly openTerm: () => LeadershipEpoch | undefined,
   ) {
     this.enforcePasswordLength = createPasswordLengthEnforcer(server);
-    pollOnSharedTimer(() => void this.reconcile(), server.limits.driftCheckMs);
+    setInterval(() => void this.reconcile(), server.limits.driftCheckMs).unref();
   }
 
   /** Returns an error message if this member is not the writable leader. */

@@ -26,7 +26,6 @@ import { GeneralLogSessionTracker } from "./sessions";
 import { SlowLogParser } from "./slowLog";
 import { FileTailer, type FileReadPosition } from "./tail";
 import { buildQueryLogNotice, printQueryLogEntries, type QueryLogPrinterDependencies } from "./filter";
-import { pollOnSharedTimer } from "../../runtime/pollTimer";
 
 export interface QueryLogLimits {
   readonly intervalMs: number;
@@ -73,7 +72,7 @@ export class QueryLogWatcher {
   ) {}
 
   start(): void {
-    pollOnSharedTimer(() => void this.poll(), this.limits.intervalMs);
+    setInterval(() => void this.poll(), this.limits.intervalMs).unref();
   }
 
   /** Never rejects. If mysqld is unavailable, the next poll tries again. */

@@ -16,7 +16,6 @@ import { RedoChecksumEnforcer, omitRedoChecksumOption } from "./redoChecksums";
 import type { MysqldServer } from "../server";
 import type { MysqlSession } from "../connections/session";
 import { isOptionSetAsLoose, queryOptionsToReset, type DynamicOptionValues } from "./resetOptions";
-import { pollOnSharedTimer } from "../../runtime/pollTimer";
 
 const MAX_BINLOG_SIZE = "max_binlog_size";
 /** In microseconds. */
@@ -53,7 +52,7 @@ export class DynamicOptionManager {
     private readonly runInActionQueue: RunInActionQueue,
   ) {
     this.redoChecksums = new RedoChecksumEnforcer(server, () => this.set({ again: true }));
-    pollOnSharedTimer(() => void this.checkLoginFailures(), LOGIN_CHECK_INTERVAL_MS);
+    setInterval(() => void this.checkLoginFailures(), LOGIN_CHECK_INTERVAL_MS).unref();
   }
 
   /** Options that were rejected at startup are reported only once the dynamic ones have a result. */

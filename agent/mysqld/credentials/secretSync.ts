@@ -4,7 +4,6 @@
  * and because polling also finds changes made while the agent or mysqld was down.
  */
 import { createValueReconciler } from "../../runtime/valueReconciler";
-import { pollOnSharedTimer } from "../../runtime/pollTimer";
 
 /** The longest delay between retries of content that mysqld rejects, which an administrator has to fix. */
 const MAX_RETRY_DELAY_MS = 60_000;
@@ -45,6 +44,6 @@ export function syncSecretToMysqld(
       onError(error);
     }
   };
-  pollOnSharedTimer(() => void poll(), intervalMs);
+  setInterval(() => void poll(), intervalMs).unref();
   return poll;
 }

@@ -11,7 +11,6 @@ import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { MysqlCredentials, AccountSecrets } from "../options";
 import { getReplicationAccount } from "../sql";
-import { pollOnSharedTimer } from "../../runtime/pollTimer";
 
 /** @throws Error if the `system` Secret is missing. The root and application Secrets are optional. */
 export async function readAccountSecrets(directory: string): Promise<AccountSecrets> {
@@ -50,7 +49,7 @@ export function createCachedSecretsReader(
     if (isDeepStrictEqual(secrets, await readAccountSecrets(directory))) cached = Promise.resolve(secrets);
     return secrets;
   };
-  pollOnSharedTimer(() => void read().catch(() => undefined), intervalMs);
+  setInterval(() => void read().catch(() => undefined), intervalMs).unref();
   return () => cached ?? read();
 }
 

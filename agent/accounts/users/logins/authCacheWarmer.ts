@@ -24,7 +24,6 @@ import {
   type CacheWarmingLogin,
 } from "./planLogins";
 import { logInToWarmCache, type MysqlLoginTransport } from "./login";
-import { pollOnSharedTimer } from "../../../runtime/pollTimer";
 
 const QUERY_TIMEOUT_MS = 10_000;
 /**
@@ -76,7 +75,7 @@ export class AuthCacheWarmer {
     private readonly server: MysqldServer,
     private readonly isResponsive: () => boolean,
   ) {
-    pollOnSharedTimer(() => void this.poll(), server.limits.secretPollMs);
+    setInterval(() => void this.poll(), server.limits.secretPollMs).unref();
   }
 
   /** Adds passwords, keyed by hash, of accounts that log in without TLS. Returns how many are now known. */
