@@ -96,8 +96,18 @@ testInNamespace("idle readers delay neither a crash failover nor a switchover of
 
 testInNamespace("idle readers do not delay a change of leader in a multi-primary group", async () => {
   const cluster = await startClusterWithTable();
+  await waitForCurrentMembers(cluster);
+  const earlierClients = await Promise.all(cluster.instances.map((one) => one.connect()));
+  for (const client of earlierClients) client.on("error", () => undefined);
   await cluster.putIntent({ writers: "all" });
-  // Each member disconnects its clients once after the change of mode.
+  // Each member disconnects its clients once, and may accept writes for a moment before it does.
+  for (const client of earlierClients)
+    await waitUntil("a member to disconnect its clients", () =>
+      client.ping().then(
+        () => false,
+        () => true,
+      ),
+    );
   for (const one of cluster.instances)
     await waitUntil(`${one.name} to accept writes`, async () => {
       const [row] = await one.sql("SELECT @@auto_increment_increment step, @@offline_mode offline");
