@@ -5,10 +5,11 @@ const MIB = 2 ** 20;
 type Clients = Readonly<Record<number, number>>;
 const sizes = (clients: Clients) =>
   new Map(Object.entries(clients).map(([id, mib]) => [Number(id), mib * MIB]));
-const buildSample = (bytes: number, written: Clients, held: Clients = {}) => ({
+const buildSample = (bytes: number, written: Clients, held: Clients = {}, transactions: Clients = {}) => ({
   bytes: bytes * MIB,
   writtenByConnection: sizes(written),
   tempTablesByConnection: sizes(held),
+  transactionByConnection: new Map(Object.entries(transactions).map(([id, event]) => [Number(id), event])),
 });
 
 test.each([
@@ -23,6 +24,12 @@ test.each([
     buildSample(900, { 7: 900, 8: 50 }),
     buildSample(900.03, { 7: 900.01, 8: 50.02 }),
     undefined,
+  ],
+  [
+    "spares small commits that write the redo log of a large transaction",
+    buildSample(900, { 7: 900, 8: 50 }, {}, { 7: 12, 8: 400 }),
+    buildSample(910, { 7: 914, 8: 60 }, {}, { 7: 12, 8: 430 }),
+    "QUERY 7",
   ],
   [
     "kills a slow sort, not a bulk load that writes more to other files",

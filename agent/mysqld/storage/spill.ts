@@ -38,6 +38,8 @@ export interface TemporarySpaceSample {
   readonly writtenByConnection: BytesByConnection;
   /** Size of each client's temporary tables: the space is freed when it disconnects, not before. */
   readonly tempTablesByConnection: BytesByConnection;
+  /** The event ID of each client's current or last transaction, or 0 if it is unknown. */
+  readonly transactionByConnection: ReadonlyMap<number, number>;
 }
 
 export interface SessionKillTarget {
@@ -61,7 +63,9 @@ export function selectTemporarySpaceOffender(
   const growth = after.bytes - before.bytes;
   if (growth < MIN_GROWTH_BYTES) return undefined;
   // The counters include writes to other files, so the best match is chosen instead of the busiest session.
+  // A session that commits also writes other sessions' redo log, but cannot be holding growing temporary files.
   const [writer] = [...after.writtenByConnection]
+    .filter(([id]) => after.transactionByConnection.get(id) === before.transactionByConnection.get(id))
     .map(([id, bytes]) => ({ id, bytes: bytes - (before.writtenByConnection.get(id) ?? bytes) }))
     .filter(({ bytes }) => bytes > growth / 2)
     .sort((a, b) => Math.abs(a.bytes - growth) - Math.abs(b.bytes - growth));
@@ -115,8 +119,9 @@ async function killOffender(server: MysqldServer, pid: number): Promise<void> {
   }
 }
 
-const THREADS =
-  "SELECT processlist_id Id, thread_os_id thread, processlist_user User, processlist_command Command FROM performance_schema.threads WHERE processlist_id IS NOT NULL";
+const THREADS = `SELECT processlist_id Id, thread_os_id thread, processlist_user User, processlist_command Command, event_id trx
+  FROM performance_schema.threads LEFT JOIN performance_schema.events_transactions_current USING (thread_id)
+  WHERE processlist_id IS NOT NULL`;
 const TABLESPACES =
   "SELECT id id, SUM(size) size FROM information_schema.innodb_session_temp_tablespaces WHERE id > 0 GROUP BY id";
 
@@ -137,6 +142,7 @@ async function takeSample(server: MysqldServer, pid: number): Promise<TemporaryS
   return {
     writtenByConnection: filterClients(await Promise.all(written)),
     tempTablesByConnection: filterClients(held),
+    transactionByConnection: new Map(threads.map((row) => [Number(row["Id"]), Number(row["trx"] ?? 0)])),
     bytes: await measureTemporaryBytes(server, pid),
   };
 }

@@ -86,8 +86,14 @@ test.each([
   ["temporary table", `INSERT INTO pads (pad) SELECT pad FROM pads, (${copies}) c`],
 ])("a %s larger than the volume fails without affecting other writers", async (_, statement) => {
   const pid = await leader.pid();
+  const earlierLines = leader.logLines.length;
   const { errorText, slowestMs } = await runAlongsideCommits(statement);
   expect(errorText).toMatch(/interrupted|Connection lost/);
+  const listKilledIds = () =>
+    leader.logLines
+      .slice(earlierLines)
+      .flatMap((line) => /^killed a .*"connection":(\d+)/.exec(line)?.[1] ?? []);
+  await expect.poll(() => new Set(listKilledIds()).size).toBe(1);
   expect(slowestMs).toBeLessThan(5_000);
   expect(leader.events.filter(({ type }) => type === "stalled" || type === "mysqldExited")).toEqual([]);
   expect(await leader.pid()).toBe(pid);
