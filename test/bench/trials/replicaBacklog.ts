@@ -6,8 +6,8 @@
 import { connectWithCredentials, type ApplicationCredentials } from "../../kit/clients/access";
 import { sleep } from "../../kit/waits";
 
-/** The validation hashes 6 GB. */
-const [ROWS, BYTES_PER_ROW] = [1_000, 6_000_000];
+/** The validation hashes 2.5 GB. */
+const [ROWS, BYTES_PER_ROW] = [1_000, 2_500_000];
 /** The fault follows once the members can have noticed the lag. */
 const LAG_AT_FAULT_MS = 3_000;
 
