@@ -209,7 +209,7 @@ bench-migration: $(DEPS) ## Migrate MediaWiki from MySQL 8.0 while pages are bei
 
 ##@ Benchmarks that update docs/figures
 
-bench-failover: $(DEPS) ## Measure the downtime of each fault, compared with Group Replication ## N=100 PEER_N= ROWS= PEERS= MINUTES= RESUME=1 KEEP=1; FORMS=none skips topologies and proxies
+bench-failover: $(DEPS) ## Measure the downtime of each fault, compared with Group Replication ## N=100 PEER_N= ROWS=name,name|lagging PEERS= MINUTES= RESUME=1 KEEP=1; FORMS=none skips topologies and proxies
 	@$(TSX) test/bench/trials/main.ts
 	@test "$(FORMS)" = none -o "$(KEEP)" = 1 || $(TSX) test/bench/topologies.ts failover
 

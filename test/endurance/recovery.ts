@@ -51,7 +51,7 @@ export async function checkRecoveryPoint({ name, fraction, documents, log, final
   if (!source) throw new Error("the cluster no longer exists");
   const { restorableFrom = "", restorableTo = "" } = source.status?.backup ?? {};
   const [fromMs, toMs] = [Date.parse(restorableFrom), Date.parse(restorableTo)];
-  // The window goes on growing after the last write, but all of those points have the same rows.
+  // The window extends past the last write, but every later time would restore the same rows.
   const targetMs = Math.round(fromMs + fraction * (Math.min(toMs, log.entries.at(-1)?.at ?? 0) - fromMs));
   if (!(targetMs >= fromMs))
     throw new Error(`the recovery window "${restorableFrom}" to "${restorableTo}" has no writes`);

@@ -30,7 +30,7 @@ export const POD_TERMINATING_FAULTS: readonly FailoverTrialFault[] = [
 export interface FailoverScenario {
   readonly fault: FailoverTrialFault;
   readonly writers: number;
-  /** Both replicas have a backlog when the fault is injected. Such a trial takes about a minute. */
+  /** Both replicas have a backlog when the fault is injected. */
   readonly hasBacklog?: true;
 }
 

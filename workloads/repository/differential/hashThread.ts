@@ -1,5 +1,5 @@
 /**
- * Hashes pages on another thread. SHA-256 is most of a full backup's CPU time, and the main thread already hashes
+ * Hashes pages on another thread. SHA-256 can take half of an upload's CPU time, and the main thread already hashes
  * the stored parts. The asynchronous digest of Node.js would cost more for each page than it saves.
  */
 import { hash } from "node:crypto";
