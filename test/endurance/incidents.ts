@@ -85,8 +85,15 @@ const INJECTORS: Readonly<Record<IncidentKind, (target: IncidentTarget) => Promi
 /** The cluster can look healthy for this long after a fault. */
 const DETECTION_MS = 5_000;
 
-/** @throws WaitTimeoutError if the cluster does not recover by itself. */
-export async function runIncident(plan: PlannedIncident, storePid: number): Promise<FinishedIncident> {
+/**
+ * Passes a failed injection or operation to `recordProblem`, so that the rest of the run is not lost.
+ * @throws WaitTimeoutError if the cluster does not recover by itself.
+ */
+export async function runIncident(
+  plan: PlannedIncident,
+  storePid: number,
+  recordProblem: (cause: unknown) => void,
+): Promise<FinishedIncident> {
   const before = await waitForHealthyCluster(ENDURANCE_CLUSTER, { deadlineMs: RECOVERY_TIMEOUT_MS });
   const { primary } = getPrimaryAndTerm(before);
   const pod = before.pods.find(({ instance }) => (instance === primary) === (plan.targetRole === "primary"));
@@ -103,7 +110,7 @@ export async function runIncident(plan: PlannedIncident, storePid: number): Prom
         await revert();
       }
     },
-  });
+  }).catch(recordProblem);
   await sleep(DETECTION_MS);
   await waitForHealthyCluster(ENDURANCE_CLUSTER, { deadlineMs: RECOVERY_TIMEOUT_MS });
   return { ...plan, startedAtMs, recoveredAtMs: Date.now() };

@@ -76,8 +76,12 @@ const incidentIntervalMs = Math.min(4 * MINUTE_MS, Math.max(MINUTE_MS / 2, runMs
 
 const { namespace } = ENDURANCE_CLUSTER;
 const problems: string[] = [];
-const recordProblem = (cause: unknown): void => void problems.push(getErrorMessage(cause));
 const log = (text: string): void => printProgressLine(`${new Date().toISOString()} ${text}`);
+
+function recordProblem(cause: unknown): void {
+  problems.push(getErrorMessage(cause));
+  log(`problem: ${getErrorMessage(cause)}`);
+}
 
 /** The schedule follows the data, because its first restore test starts immediately. */
 async function createCluster({ manifest }: ProductionSandbox): Promise<void> {
@@ -146,7 +150,7 @@ async function runLoadAndIncidents(writers: WriteLoadGenerator, sandbox: Product
           .filter(Boolean)
           .join(", "),
       );
-      incidents.push(await runIncident(plan, sandbox.storePid));
+      incidents.push(await runIncident(plan, sandbox.storePid, recordProblem));
       await rotation;
     }
     await waitUntilOffset(runMs);
