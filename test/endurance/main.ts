@@ -87,7 +87,9 @@ function recordProblem(cause: unknown): void {
 async function createCluster({ manifest }: ProductionSandbox): Promise<void> {
   const [cluster, schedule, user] = loadProductionExample(namespace, manifest);
   const backup = { ...cluster.spec?.backup, archive: { keep: "1h" } };
-  await applyManifests([{ ...cluster, spec: { ...cluster.spec, backup } }, user, SYSBENCH_USER]);
+  // As in the example, the buffer pool gets half of the memory.
+  const resources = { requests: { cpu: "100m", memory: "2Gi" }, limits: { memory: "2Gi" } };
+  await applyManifests([{ ...cluster, spec: { ...cluster.spec, backup, resources } }, user, SYSBENCH_USER]);
   await waitForHealthyCluster(ENDURANCE_CLUSTER, { deadlineMs: RECOVERY_TIMEOUT_MS });
   await kubectl(["-n", namespace, "wait", "mysqlusers", "--all", "--for=condition=Ready", "--timeout=25s"]);
   await runTimedStep(`${gib} GiB loaded`, () => loadDataset(documents));
