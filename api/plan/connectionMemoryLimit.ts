@@ -11,7 +11,8 @@ const DEFAULT_TMP_TABLE_BYTES = 16 * MIB;
 /** Returns the options to change, given the effective ones. Returns none if the limit is already that low. */
 export function recommendMemoryOptions(memoryBytes: number, options: MyCnfOptions): MyCnfOptions {
   const readSize = (name: string): number | undefined => parseMysqlSize(options[name] ?? "");
-  const spareBytes = memoryBytes - (readSize("innodb_buffer_pool_size") ?? 0);
+  // By default, the pool has less than half of the memory only if mysqld itself needs the rest.
+  const spareBytes = memoryBytes - Math.max(readSize("innodb_buffer_pool_size") ?? 0, memoryBytes / 2);
   const limitBytes = Math.max(MIN_LIMIT_BYTES, spareBytes / SAFETY_RATIO);
   if ((readSize("connection_memory_limit") ?? Infinity) <= limitBytes) return {};
   // Otherwise an ordinary GROUP BY reaches the limit before its temporary table moves to disk.

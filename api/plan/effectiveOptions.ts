@@ -22,16 +22,30 @@ const clamp = (value: number, min: number, max: number) => Math.min(max, Math.ma
 const floorToMib = (bytes: number) => Math.floor(bytes / MIB) * MIB;
 
 /**
- * Returns the default options for a container with this much memory. The buffer pool gets half, which leaves
- * enough for connections, the performance schema and the agent. MySQL 9.7's default `temptable_max_ram` of 1
- * GiB would exceed a small container.
+ * What a container needs besides the buffer pool. Under write load, mysqld 9.7.4 uses up to 640 MiB, and the
+ * agent and supervisor 60 MiB. The rest is for the programs' code and for more connections.
  */
-export function computeDefaultOptions(memoryBytes: number): MyCnfOptions {
-  const pool = floorToMib(clamp(memoryBytes / 2, 32 * MIB, Infinity));
+const OVERHEAD_BYTES = 896 * MIB;
+const POOL_CHUNK_BYTES = 128 * MIB;
+
+/** InnoDB rounds the pool up to whole chunks per pool instance, and MySQL 8.0 has eight instances from 1 GiB. */
+function computeMaxPoolBytes(limitBytes: number): number {
+  const spareBytes = Math.max(POOL_CHUNK_BYTES, limitBytes - OVERHEAD_BYTES);
+  const unitBytes = spareBytes < GIB ? POOL_CHUNK_BYTES : GIB;
+  return Math.floor(spareBytes / unitBytes) * unitBytes;
+}
+
+/**
+ * Returns the default options for a container with this much memory. The buffer pool gets half, unless a full
+ * pool would then exceed the container's limit. MySQL 9.7's default `temptable_max_ram` of 1 GiB would exceed
+ * a small container.
+ */
+export function computeDefaultOptions(memoryBytes: number, limitBytes = Infinity): MyCnfOptions {
+  const half = floorToMib(Math.max(memoryBytes / 2, 32 * MIB));
   return {
     binlog_expire_logs_seconds: "604800",
-    innodb_buffer_pool_size: String(pool),
-    innodb_redo_log_capacity: String(floorToMib(clamp(pool / 2, 64 * MIB, 8 * GIB))),
+    innodb_buffer_pool_size: String(Math.min(half, computeMaxPoolBytes(limitBytes))),
+    innodb_redo_log_capacity: String(floorToMib(clamp(half / 2, 64 * MIB, 8 * GIB))),
     max_connections: String(Math.round(clamp((memoryBytes / GIB) * 100, 50, 1000))),
     temptable_max_ram: String(floorToMib(clamp(memoryBytes / 16, 16 * MIB, GIB))),
   };
@@ -95,6 +109,7 @@ export function collectRequestedOptions({
 export function computeEffectiveOptions(
   config: Readonly<Record<string, unknown>> = {},
   memoryBytes: number,
+  limitBytes = Infinity,
 ): MyCnfOptions {
   const user = Object.entries(config).map(([name, value]) => {
     const text = renderOptionValue(name, value, memoryBytes);
@@ -102,7 +117,7 @@ export function computeEffectiveOptions(
   });
   const requested = Object.fromEntries(user) as MyCnfOptions;
   const all = {
-    ...computeDefaultOptions(memoryBytes),
+    ...computeDefaultOptions(memoryBytes, limitBytes),
     ...computeLargeInstanceOptions(memoryBytes, requested),
     ...deriveCharacterSetOption(requested),
     ...requested,

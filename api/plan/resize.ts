@@ -84,3 +84,20 @@ export function getContainerMemoryBytes({ requests, limits }: ContainerResources
   const exact = parseAmount(limits, "memory") ?? parseAmount(requests, "memory");
   return exact === undefined ? undefined : Number(exact / 10n ** 9n);
 }
+
+export interface ContainerMemory {
+  /** The limit, or else the request. */
+  readonly bytes: number;
+  /** Infinity if the container has no limit. */
+  readonly limitBytes: number;
+}
+
+/** Returns the memory that mysqld has in all of these containers, such as one before and after a resize. */
+export function getUsableMemory(...containers: readonly (ContainerResources | undefined)[]): ContainerMemory {
+  const findSmallest = (all: readonly (ContainerResources | undefined)[]): number =>
+    Math.min(...all.map((one) => getContainerMemoryBytes(one ?? {}) ?? Infinity));
+  return {
+    bytes: findSmallest(containers),
+    limitBytes: findSmallest(containers.map((one) => ({ limits: one?.limits }))),
+  };
+}

@@ -9,10 +9,11 @@ import {
   type MysqlOptionSources,
   type MyCnfOptions,
 } from "./effectiveOptions";
-import { getGroupMemoryBytes, resolveGroupSpec } from "./groups";
+import { resolveGroupSpec } from "./groups";
 import { listDeclaredMembers, type PodTemplateGroup, type DeclaredMember } from "../kinds/members";
 import type { DefaultedMySQLClusterSpec, MySQLClusterSpec } from "../kinds/mysqlcluster";
 import { parseQuantity } from "../kinds/quantity";
+import { getUsableMemory, type ContainerMemory } from "./resize";
 import {
   needsOnlyInPlaceResize,
   findPodRestartReason,
@@ -63,12 +64,15 @@ export function listMembersInSpec(name: string, spec: MySQLClusterSpec): readonl
   return listDeclaredMembers({ metadata: { name, namespace: "" }, spec });
 }
 
+export const computeMemberOptions = (spec: MysqlOptionSources, memory: ContainerMemory): MyCnfOptions =>
+  computeEffectiveOptions(collectRequestedOptions(spec), memory.bytes, memory.limitBytes);
+
 /**
  * Returns the options to set online on a member. Pass the memory of its current pod, not its next one: the
  * kernel would kill a mysqld that is sized for 16 GiB in a container of 4 GiB.
  */
-export function computeOnlineOptions(spec: MysqlOptionSources, memoryBytes: number): MyCnfOptions {
-  return selectDynamicOptions(computeEffectiveOptions(collectRequestedOptions(spec), memoryBytes));
+export function computeOnlineOptions(spec: MysqlOptionSources, memory: ContainerMemory): MyCnfOptions {
+  return selectDynamicOptions(computeMemberOptions(spec, memory));
 }
 
 export interface SpecChange {
@@ -159,15 +163,18 @@ function buildPodState(
   const { kind, group, ordinal } = member;
   const podConfig = buildPodConfiguration(member, input);
   if (kind === "witness") return { podConfig: { template: podConfig.template } };
-  const memory = getGroupMemoryBytes(input.spec, group, ordinal);
-  const present = getGroupMemoryBytes(running, group, ordinal);
+  const desired = resolveGroupSpec(input.spec, group, ordinal).resources;
+  const present = resolveGroupSpec(running, group, ordinal).resources;
   const was = buildPodConfiguration(member, { ...input, spec: running });
   // In an in-place resize, the buffer pool shrinks before the container and grows after it.
   const isInPlace =
     needsOnlyInPlaceResize(was, podConfig) && findPodRestartReason(was, podConfig) === undefined;
   return {
     podConfig,
-    onlineOptions: computeOnlineOptions(input.spec, isInPlace ? Math.min(memory, present) : present),
+    onlineOptions: computeOnlineOptions(
+      input.spec,
+      getUsableMemory(present, isInPlace ? desired : undefined),
+    ),
   };
 }
 
@@ -176,10 +183,9 @@ function buildPodConfiguration(
   { spec, resolveImage, kubernetesMinor }: PlanStateInput,
 ): PodConfiguration {
   const [own, image] = [resolveGroupSpec(spec, group, ordinal), resolveImage(spec)];
-  const memory = getGroupMemoryBytes(spec, group, ordinal);
   return {
     template: serializePodTemplateFields(own, image),
-    options: computeEffectiveOptions(collectRequestedOptions(spec), memory),
+    options: computeMemberOptions(spec, getUsableMemory(own.resources)),
     ...(kubernetesMinor !== undefined && {
       resizeInfo: {
         resources: own.resources,

@@ -77,6 +77,7 @@ export interface ObservedInstance {
     readonly image?: string;
     /** The memory limit of the MySQL container, or its request if it has no limit. */
     readonly memoryBytes?: number;
+    readonly memoryLimitBytes?: number;
     /** Set if the last MySQL container was OOM-killed. `restartedAt` is absent until another one is running. */
     readonly oomKill?: { readonly at: string; readonly restartedAt?: string };
   };

@@ -9,17 +9,17 @@ import { readForcedDemotion } from "../../../api/kinds/deposed";
 import { readFencedInstances } from "../../../api/kinds/fences";
 import { ANNOTATION } from "../../../api/kinds/labels";
 import { listDeclaredMembers, type DeclaredMember } from "../../../api/kinds/members";
-import { getMysqlMemoryBytes, type MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { resourceNames } from "../../../api/kinds/names";
 import { parseQuantity } from "../../../api/kinds/quantity";
 import { needsDualStackAddresses } from "../../../api/plan/services";
 import { deriveLogOutputSettings } from "../../../api/plan/logs";
 import { buildProxyPoolIntent } from "../../../api/plan/proxyPool";
+import { getUsableMemory } from "../../../api/plan/resize";
 import { computeOnlineOptions } from "../../../api/plan/state";
 import { resolveClusterForGroup, isStopRequested, type DefaultedCluster } from "./cluster";
 import { isAwaitingFinalArchive } from "./lifecycle/finalArchive";
 import type { ObservedInstance } from "./instance";
-import { getUsableMemoryBytes } from "./pods/podResize";
 
 /** The creation time in Unix ms, which distinguishes a recreated object, whose generation restarts at 1. */
 export function getIntentEpoch({ metadata }: Pick<MySQLCluster, "metadata">): number {
@@ -193,8 +193,12 @@ export function buildMemberOnlineConfig(
 ): ClusterIntent["onlineConfig"] {
   const { name, kind, group, pod, pendingResize } = instance;
   if (kind === "witness") return {};
-  const memoryBytes = pod?.memoryBytes ?? getMysqlMemoryBytes(resolveClusterForGroup(cluster, group));
-  const online = computeOnlineOptions(cluster.spec, getUsableMemoryBytes(pendingResize, memoryBytes));
+  const present =
+    pod?.memoryBytes === undefined
+      ? resolveClusterForGroup(cluster, group).spec.resources
+      : { requests: { memory: pod.memoryBytes }, limits: { memory: pod.memoryLimitBytes } };
+  // A container that is shrinking can rely only on its future size.
+  const online = computeOnlineOptions(cluster.spec, getUsableMemory(present, pendingResize?.desired));
   // The option is always sent, because an omitted option keeps its previous value.
   const isRetainingLogs = cluster.status?.backup?.keepingLogs?.includes(name) === true;
   const purges = { [AUTO_PURGE]: isRetainingLogs ? "OFF" : (online[AUTO_PURGE] ?? "ON") };

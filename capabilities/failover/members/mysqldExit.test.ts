@@ -36,6 +36,7 @@ test.each([
   ["an idle session", { suspect: { account: "app" } }, {}, "a session of the account app. To make"],
   ["a limit that is too high", {}, { connection_memory_limit: "1G" }, "{connection_memory_limit: 16M,"],
   ["small temporary tables", {}, { tmp_table_size: "2M" }, "{connection_memory_limit: 16M}"],
+  ["a small buffer pool", {}, { innodb_buffer_pool_size: "128M" }, "limit: 16M, tmp_table_size: 4M}"],
   ["a huge buffer pool", {}, { innodb_buffer_pool_size: "1G" }, "limit: 4M, tmp_table_size: 1M}"],
   ["a limit that did not help", {}, { connection_memory_limit: "16M" }, "did not stop it"],
   ["no suspect", { suspect: undefined }, {}, "(OOM kill). Raise spec.resources.limits.memory"],

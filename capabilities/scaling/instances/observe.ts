@@ -8,7 +8,7 @@ import {
   type DeclaredMember,
 } from "../../../api/kinds/members";
 import { parseInstanceOrdinal } from "../../../api/kinds/names";
-import { getContainerMemoryBytes } from "../../../api/plan/resize";
+import { getUsableMemory } from "../../../api/plan/resize";
 import { parseOptionsJson, STARTUP_OPTIONS_ANNOTATION } from "../../core/cluster/options/startupOptions";
 import type { Pod, StatefulSet } from "../../../lib/kube/objects";
 import { findAbsentScheduler, findPodProblem } from "../../core/cluster/pods/podProblem";
@@ -121,11 +121,13 @@ function readPodTimestamps({ metadata, status }: Pod): Pick<ObservedPod, "create
   };
 }
 
-function observeMysqlContainer(pod: Pod): Pick<ObservedPod, "image" | "memoryBytes"> {
+function observeMysqlContainer(pod: Pod): Pick<ObservedPod, "image" | "memoryBytes" | "memoryLimitBytes"> {
   const image = pod.spec?.containers?.find(({ name }) => name === "mysql")?.image;
   // Older kubelets do not report the actual resources, so the spec is the fallback.
-  const memoryBytes = getContainerMemoryBytes(
-    getActualPodResources(pod) ?? getRequestedPodResources(pod) ?? {},
-  );
-  return { ...(image !== undefined && { image }), ...(memoryBytes !== undefined && { memoryBytes }) };
+  const { bytes, limitBytes } = getUsableMemory(getActualPodResources(pod) ?? getRequestedPodResources(pod));
+  return {
+    ...(image !== undefined && { image }),
+    ...(bytes < Infinity && { memoryBytes: bytes }),
+    ...(limitBytes < Infinity && { memoryLimitBytes: limitBytes }),
+  };
 }

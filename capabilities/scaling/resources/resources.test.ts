@@ -51,10 +51,10 @@ async function startCluster(memory: string): Promise<ResizableCluster> {
 
 test("adds memory to the containers and then the buffer pools without restarting any pod", async () => {
   const harness = await startCluster("1Gi");
-  expect(harness.bufferPoolMib("shop-0")).toBe(512);
+  expect(harness.bufferPoolMib("shop-0")).toBe(128);
   harness.applySpec(sized("2Gi"));
   await harness.advance(1);
-  expect(harness.bufferPoolMib("shop-0")).toBe(512);
+  expect(harness.bufferPoolMib("shop-0")).toBe(128);
   await harness.advance(5);
   expect(harness.calls("resize")).toHaveLength(3);
   expect(harness.bufferPoolMib("shop-0")).toBe(1024);

@@ -55,6 +55,27 @@ test.each([
   expect(options["max_connections"]).toBe(connections);
 });
 
+test.each([
+  ["256Mi", 128],
+  ["1Gi", 128],
+  ["1100Mi", 128],
+  ["1536Mi", 640],
+  ["2Gi", 1024],
+  ["2560Mi", 1024],
+  ["3Gi", 1536],
+  ["16Gi", 8192],
+])("with a memory limit of %s, the default buffer pool has %i MiB", (memory, pool) => {
+  const cluster = buildSampleCluster({ resources: { requests: { memory: "256Mi" }, limits: { memory } } });
+  const { options } = computeClusterMysqlOptions(cluster);
+  expect(options["innodb_buffer_pool_size"]).toBe(String(pool * 1024 ** 2));
+});
+
+test("the buffer pool of a held template fits its limit, even if the spec no longer has one", () => {
+  const held = new Map([["", [{ limits: { memory: "1Gi" } }]]]);
+  const { options } = computeClusterMysqlOptions(buildSampleCluster(), held);
+  expect(options["innodb_buffer_pool_size"]).toBe(String(GIB / 8));
+});
+
 test("an option value cannot inject a line into my.cnf", () => {
   const context = { cluster: buildSampleCluster(), name: "shop", namespace: "retail" };
   const options = computeEffectiveOptions({ init_connect: "x\nserver_id = 7" }, GIB);

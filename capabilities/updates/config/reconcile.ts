@@ -5,19 +5,15 @@
 import { createHash } from "node:crypto";
 import { readForcedDemotion } from "../../../api/kinds/deposed";
 import { ANNOTATION, buildClusterLabels } from "../../../api/kinds/labels";
-import {
-  computeEffectiveOptions,
-  type MyCnfOptions,
-  collectRequestedOptions,
-} from "../../../api/plan/effectiveOptions";
+import type { MyCnfOptions } from "../../../api/plan/effectiveOptions";
 import { INSTANCES_GROUP, listDeclaredMembers, type PodTemplateGroup } from "../../../api/kinds/members";
-import { getMysqlMemoryBytes } from "../../../api/kinds/mysqlcluster";
 import { resourceNames } from "../../../api/kinds/names";
 import { readMinimumWriterEpoch } from "../../../api/kinds/siteRole";
 import { formatDemotionLine, formatWriterEpochLine } from "../../../api/wire/site";
 import { resolveClusterForGroup, type DefaultedCluster } from "../../core/cluster/cluster";
 import { getOptionSetName } from "../../../api/plan/groups";
-import { getContainerMemoryBytes } from "../../../api/plan/resize";
+import { getUsableMemory, type ContainerResources } from "../../../api/plan/resize";
+import { computeMemberOptions } from "../../../api/plan/state";
 import { isTemplateHeld } from "../../core/cluster/pods/heldTemplate";
 import { getRequestedPodResources } from "../../core/cluster/pods/podResize";
 import type { ReconcileContext } from "../../core/reconciler/context";
@@ -43,14 +39,14 @@ export interface ClusterMysqlOptions {
 /** Every group of members gets the same options, sized for that group's memory. Pure. */
 export function computeClusterMysqlOptions(
   cluster: DefaultedCluster,
-  maxBytesByOptionSet: ReadonlyMap<string, number> = new Map(),
+  heldByOptionSet: ReadonlyMap<string, readonly ContainerResources[]> = new Map(),
 ): ClusterMysqlOptions {
   const sized = (optionSet: string, group: PodTemplateGroup, ordinal?: number) =>
-    computeEffectiveOptions(
-      collectRequestedOptions(cluster.spec),
-      Math.min(
-        getMysqlMemoryBytes(resolveClusterForGroup(cluster, group, ordinal)),
-        maxBytesByOptionSet.get(optionSet) ?? Infinity,
+    computeMemberOptions(
+      cluster.spec,
+      getUsableMemory(
+        resolveClusterForGroup(cluster, group, ordinal).spec.resources,
+        ...(heldByOptionSet.get(optionSet) ?? []),
       ),
     );
   const pools = (cluster.spec.readReplicas ?? []).map(({ name }) => [name, sized(name, name)] as const);
@@ -99,22 +95,22 @@ export function hashMysqlOptions(options: MyCnfOptions): string {
  * A pod from a held template has its previous memory, so its my.cnf must not be sized for more. The options that
  * depend on memory are all dynamic, and the agents of larger pods raise them online.
  */
-async function readHeldMemoryBytes({
+async function readHeldResources({
   kube,
   cluster,
   name,
   namespace,
-}: ReconcileContext): Promise<Map<string, number>> {
+}: ReconcileContext): Promise<Map<string, ContainerResources[]>> {
   const sets = await listInstanceStatefulSets(kube, { name, namespace });
-  const bytesByOptionSet = new Map<string, number>();
+  const heldByOptionSet = new Map<string, ContainerResources[]>();
   for (const { metadata, spec } of sets.filter(isTemplateHeld)) {
     const member = listDeclaredMembers(cluster).find((one) => one.name === metadata.name);
     if (!member || !spec) continue;
-    const bytes = getContainerMemoryBytes(getRequestedPodResources(spec.template) ?? {}) ?? Infinity;
+    const held = getRequestedPodResources(spec.template) ?? {};
     const optionSet = getOptionSetName(cluster.spec, member);
-    bytesByOptionSet.set(optionSet, Math.min(bytes, bytesByOptionSet.get(optionSet) ?? Infinity));
+    heldByOptionSet.set(optionSet, [...(heldByOptionSet.get(optionSet) ?? []), held]);
   }
-  return bytesByOptionSet;
+  return heldByOptionSet;
 }
 
 /** Applies the ConfigMap, and returns the options that mysqld will use at its next start. */
@@ -122,7 +118,7 @@ export async function reconcileMysqlConfig(
   context: ReconcileContext,
 ): Promise<Partial<ObservedClusterState>> {
   const all = computeClusterMysqlOptions(context.cluster);
-  const files = computeClusterMysqlOptions(context.cluster, await readHeldMemoryBytes(context));
+  const files = computeClusterMysqlOptions(context.cluster, await readHeldResources(context));
   const configMap = buildMyCnfConfigMap(context, files);
   const conflicts = await context.applier.applyAll([configMap], { dependents: () => "every pod" });
   return { ...all, ...appendNameConflicts(context, conflicts) };

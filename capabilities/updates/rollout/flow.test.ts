@@ -54,6 +54,16 @@ describe("rolling restart", () => {
     expect(pools).toEqual(Array(3).fill(String(512 * 1024 ** 2)));
   });
 
+  test("keeps the buffer pool within a removed memory limit until the pod has restarted", async () => {
+    await harness.createReadyCluster({ resources: { limits: { memory: "1Gi" } } });
+    harness.applySpec({ resources: { requests: { memory: "1Gi" } } });
+    harness.simulateHealthyMembers();
+    await harness.reconcile();
+    const last = [...harness.agents.intents.values()].map((intents) => intents.at(-1)?.onlineConfig);
+    const pools = last.map((config) => config?.["innodb_buffer_pool_size"]);
+    expect(pools).toEqual(Array(3).fill(String(128 * 1024 ** 2)));
+  });
+
   test("reports a rejected switchover and does not restart the primary", async () => {
     await harness.createReadyCluster({ instances: 1, config: { innodb_page_cleaners: 1 } }, ["shop-0"]);
     await harness.reconcileSpec({ instances: 2 });

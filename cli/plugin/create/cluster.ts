@@ -13,7 +13,7 @@ export const CREATE_CLUSTER_PROMPTS = {
   instances: { label: "Number of instances (3 tolerate the loss of one)", defaultValue: String(instances) },
   storage: { label: "Volume size per instance", defaultValue: storage.size },
   memory: {
-    label: "Memory per instance (half is used for the buffer pool)",
+    label: "Memory per instance (up to half is used for the buffer pool)",
     defaultValue: resources.requests.memory,
   },
   cpu: { label: "CPU request per instance", defaultValue: resources.requests.cpu },

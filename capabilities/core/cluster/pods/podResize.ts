@@ -8,12 +8,7 @@
 import type { V1ResourceRequirements } from "@kubernetes/client-node";
 import { ANNOTATION } from "../../../../api/kinds/labels";
 import { parseQuantityNanos } from "../../../../api/kinds/quantity";
-import {
-  canResizeInPlace,
-  hasSameCpuAndMemory,
-  getContainerMemoryBytes,
-  type ContainerResources,
-} from "../../../../api/plan/resize";
+import { canResizeInPlace, hasSameCpuAndMemory, type ContainerResources } from "../../../../api/plan/resize";
 import type { Pod, StatefulSet } from "../../../../lib/kube/objects";
 import { tryParseJson } from "../../../../utils/tryParseJson";
 
@@ -250,10 +245,4 @@ function findResizeCondition({ status }: Pod): PendingPodResize["condition"] {
     (condition) => RESIZE_CONDITIONS.includes(condition.type) && condition.status === "True",
   );
   return found && { reason: found.reason ?? "", message: found.message ?? "" };
-}
-
-/** Returns the memory that mysqld can rely on. For a container that is shrinking, this is the future size. */
-export function getUsableMemoryBytes(sizing: PendingPodResize | undefined, presentBytes: number): number {
-  const futureBytes = sizing && getContainerMemoryBytes(sizing.desired);
-  return futureBytes === undefined ? presentBytes : Math.min(futureBytes, presentBytes);
 }
