@@ -87,7 +87,8 @@ export class MysqldCrashRecorder {
     this.save({ ...this.state, errors: recent.map(({ line }) => line) });
     const [oldest] = recent;
     if (oldest === undefined) return;
-    const remainingMs = oldest.loggedAt + MAX_ERROR_AGE_MS - performance.now();
+    // Node.js prints a warning for a negative delay.
+    const remainingMs = Math.max(0, oldest.loggedAt + MAX_ERROR_AGE_MS - performance.now());
     this.expiryTimer = setTimeout(() => this.saveRecentErrors(), remainingMs).unref();
   }
 
