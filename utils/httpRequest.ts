@@ -86,7 +86,7 @@ function jsonHeaders(body: string | Buffer): Record<string, string> {
 }
 
 export function createRequestTimeoutError(address: string, timeoutMs: number): Error {
-  return Object.assign(new Error(`no response from ${address} within ${timeoutMs} ms`), {
+  return Object.assign(new Error(`no response from ${address} within ${Math.round(timeoutMs)} ms`), {
     code: "ETIMEDOUT",
   });
 }
