@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { applyChanges } from "../../workloads/repository/differential/applyChanges";
 import { encodeChanges } from "../../workloads/repository/differential/encodeChanges";
-import { PAGE_BYTES } from "../../workloads/repository/differential/hashThread";
+import { PAGE_BYTES } from "../../workloads/repository/differential/pages";
 import { recordPageHashes } from "../../workloads/repository/differential/pageHashes";
 import { InvalidRecordStreamError } from "../../workloads/repository/differential/records";
 import type { DataDirectoryEntry, DataFileReader } from "../../workloads/repository/backups/tar";

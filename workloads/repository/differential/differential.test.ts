@@ -19,7 +19,7 @@ import { planBinlogReplay } from "../../restore/replay/planReplay";
 import { openBackupStore } from "../../store/open";
 import { StoreError, type BackupObjectStore } from "../../store/store";
 import { deleteBackupUnlessNeeded, summariseDifferentials } from "./dependants";
-import { PAGE_BYTES } from "./hashThread";
+import { PAGE_BYTES } from "./pages";
 import { testOnLinux } from "../../../test/kit/platform";
 import { chooseTestSize } from "../../../test/kit/variants";
 

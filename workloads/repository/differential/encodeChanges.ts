@@ -1,7 +1,7 @@
 /** Describes a data directory by the pages in which it differs from a full backup. */
 import { crc32 } from "node:zlib";
 import type { DataDirectoryEntry, DataFileReader } from "../backups/tar";
-import { PAGE_BYTES } from "./hashThread";
+import { PAGE_BYTES } from "./pages";
 import { alignToPages, BasePageHashes } from "./pageHashes";
 import { encodeRecord } from "./records";
 

@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { expect, onTestFinished, test } from "vitest";
-import { hashPages, PAGE_BYTES, PageHashThread } from "./hashThread";
+import { PageHashThread } from "./hashThread";
+import { hashPages, PAGE_BYTES } from "./pages";
 
 test("the thread returns the hashes of hashPages, also for partial pages and views of a larger buffer", async () => {
   const thread = new PageHashThread();

@@ -2,26 +2,11 @@
  * Hashes pages on another thread. SHA-256 can take half of an upload's CPU time, and the main thread already hashes
  * the stored parts. The asynchronous digest of Node.js would cost more for each page than it saves.
  */
-import { hash } from "node:crypto";
 import { Worker } from "node:worker_threads";
+import { HASH_BYTES, hashPages, PAGE_BYTES } from "./pages";
 
-/** Part of the stored format. Every file is divided in this way, whatever its InnoDB page size. */
-export const PAGE_BYTES = 2 ** 14;
-/** Part of the stored format: the length to which SHA-256 is truncated. */
-export const HASH_BYTES = 16;
 /** A smaller chunk takes less time to hash than to send. */
 const MIN_THREAD_CHUNK_BYTES = 8 * PAGE_BYTES;
-
-export const countPages = (bytes: number): number => Math.ceil(bytes / PAGE_BYTES);
-
-export function hashPages(chunk: Buffer): Buffer {
-  const hashes = Buffer.alloc(countPages(chunk.length) * HASH_BYTES);
-  for (let page = 0; page * PAGE_BYTES < chunk.length; page += 1) {
-    const content = chunk.subarray(page * PAGE_BYTES, (page + 1) * PAGE_BYTES);
-    hash("sha256", content, "buffer").copy(hashes, page * HASH_BYTES, 0, HASH_BYTES);
-  }
-  return hashes;
-}
 
 /** The equivalent of `hashPages`. It is source text so that the thread does not load the Job's whole bundle. */
 const THREAD_SOURCE = `

@@ -4,7 +4,8 @@
  */
 import { ByteReader } from "../../binlog/byteReader";
 import type { DataFileReader } from "../backups/tar";
-import { countPages, HASH_BYTES, hashPages, PAGE_BYTES, PageHashThread } from "./hashThread";
+import { PageHashThread } from "./hashThread";
+import { countPages, HASH_BYTES, hashPages, PAGE_BYTES } from "./pages";
 import { encodeRecord, readExactly, readRecord } from "./records";
 
 /** The number of chunks that may wait for their hashes, so that the thread does not run out of work. */
