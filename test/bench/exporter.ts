@@ -207,10 +207,10 @@ async function measureScrapes(
   }
   const after = Object.values(pids).map((pid) => readProcessUsage(pid).cpuMs);
   return [
-    ...summariseMeasurements(`a look, ${name}`, "ms", times),
-    ...summariseMeasurements(`its answer, ${name}`, "KiB", [bytes / 1024]),
+    ...summariseMeasurements(`a scrape, ${name}`, "ms", times),
+    ...summariseMeasurements(`its response, ${name}`, "KiB", [bytes / 1024]),
     ...Object.keys(pids).flatMap((processName, at) =>
-      summariseMeasurements(`CPU of ${processName} for a look, ${name}`, "ms", [
+      summariseMeasurements(`CPU of ${processName} for a scrape, ${name}`, "ms", [
         ((after[at] ?? 0) - (before[at] ?? 0)) / scrapeCount,
       ]),
     ),

@@ -97,7 +97,7 @@ async function measureDigestPolls(
     await costHistory.topStatements();
     times.push(performance.now() - from);
   }
-  return summariseMeasurements("a look at what statements cost", "ms", times);
+  return summariseMeasurements("a sample of the statement digests", "ms", times);
 }
 
 main()

@@ -133,9 +133,7 @@ class ScaleRun {
   async backUpAndRestore(): Promise<void> {
     const { cluster, primary } = this;
     const { changeSql } = this.dataset;
-    const store = { kind: "directory", path: join(cluster.directory, "store") } as const;
-    await mkdir(store.path);
-    const options = { store, bytesPerSecond: UNLIMITED_BYTES_PER_SECOND };
+    const options = await this.createStore();
     const full = prepareBackupJobConfig(cluster, primary, { ...options, uid: "40000001" });
     const { result } = await this.runJob("backup", "backup", full);
     this.record("data files", "MiB", result.dataBytes / MIB);
@@ -154,7 +152,7 @@ class ScaleRun {
       this.record("differential backup, stored", "MiB", changes.storedBytes / MIB);
       await this.restore("differential restore", differential);
     }
-    await rm(store.path, { recursive: true });
+    await rm(options.store.path, { recursive: true });
   }
 
   /** The release goes first in every other round, so that a drift of the machine's speed cancels out. */
@@ -163,15 +161,13 @@ class ScaleRun {
     rounds: number,
   ): Promise<void> {
     const timeBackup = async (name: string, program?: string): Promise<number> => {
-      const store = { kind: "directory", path: join(this.cluster.directory, "store") } as const;
-      await mkdir(store.path);
-      const options = { store, bytesPerSecond: UNLIMITED_BYTES_PER_SECOND, uid: "40000003" };
+      const options = { ...(await this.createStore()), uid: "40000003" };
       const config = prepareBackupJobConfig(this.cluster, this.primary, options);
       const profile = await runTimedStep(`a backup with ${name}`, () =>
         profileJob(startBenchmarkJob(this.cluster, "backup", config, program)),
       );
       printProgressLine(formatPhases(profile));
-      await rm(store.path, { recursive: true });
+      await rm(options.store.path, { recursive: true });
       return profile.durationMs;
     };
     const speedups: number[] = [];
@@ -192,6 +188,13 @@ class ScaleRun {
     await runTimedStep("building a replica", () => cluster.waitForPrimary({ limitMs: REBUILD_TIMEOUT_MS }));
     this.record("replica rebuild", "s", (performance.now() - startedAt) / 1_000);
     await this.assertMatchesSource("the replica", (statement) => replica.sql(statement));
+  }
+
+  /** Creates an empty store, and returns the options of a backup to it without a rate limit. */
+  private async createStore() {
+    const store = { kind: "directory", path: join(this.cluster.directory, "store") } as const;
+    await mkdir(store.path);
+    return { store, bytesPerSecond: UNLIMITED_BYTES_PER_SECOND };
   }
 
   private async restore(
