@@ -16,13 +16,18 @@ const { namespace, name: cluster } = ENDURANCE_CLUSTER;
 export const RECOVERY_TIMEOUT_MS = 600_000;
 const SLOW_DISK_WRITES_PER_SECOND = 30;
 
-/** @throws Error with the operation's result unless it succeeds. */
-export async function runOperation(spec: Omit<MySQLOperation["spec"], "cluster">): Promise<void> {
+/** Returns the operation's name. */
+async function createOperation(spec: Omit<MySQLOperation["spec"], "cluster">): Promise<string> {
   const name = `${spec.type}-${Date.now()}`;
   const metadata = { name, namespace };
   await applyManifests([
     { apiVersion: API_VERSION, kind: "MySQLOperation", metadata, spec: { cluster, ...spec } },
   ]);
+  return name;
+}
+
+/** @throws Error with the operation's result unless it succeeds. */
+async function waitForOperation(name: string): Promise<void> {
   const status = await waitFor(name, { deadlineMs: RECOVERY_TIMEOUT_MS, intervalMs: 2_000 }, async () => {
     const { status } = await kubectlJson<MySQLOperation>(["-n", namespace, "get", "mysqloperation", name]);
     return status && /Succeeded|Failed|Cancelled/.test(status.phase ?? "")
@@ -71,7 +76,7 @@ const INJECTORS: Readonly<Record<IncidentKind, (target: IncidentTarget) => Promi
     const { inject, revert } = await faults.prepareDiskThrottle(pod, "/data", SLOW_DISK_WRITES_PER_SECOND);
     await hold(inject, revert);
   },
-  switchover: () => runOperation({ type: "switchover" }),
+  switchover: () => createOperation({ type: "switchover" }).then(waitForOperation),
   "api-server-frozen": ({ hold }) => hold(faults.freezeApiServer, faults.resumeApiServer),
   "store-frozen": ({ storePid, hold }) =>
     hold(
@@ -97,6 +102,9 @@ export async function runIncident(
   const before = await waitForHealthyCluster(ENDURANCE_CLUSTER, { deadlineMs: RECOVERY_TIMEOUT_MS });
   const { primary } = getPrimaryAndTerm(before);
   const pod = before.pods.find(({ instance }) => (instance === primary) === (plan.targetRole === "primary"));
+  // The operation is created first, because the incident may freeze the API server.
+  const rotation =
+    plan.rotates && (await createOperation({ type: "rotate", rotate: { what: plan.rotates } }));
   const startedAtMs = Date.now();
   await INJECTORS[plan.kind]({
     pod: `${namespace}/${pod?.name}`,
@@ -113,5 +121,7 @@ export async function runIncident(
   }).catch(recordProblem);
   await sleep(DETECTION_MS);
   await waitForHealthyCluster(ENDURANCE_CLUSTER, { deadlineMs: RECOVERY_TIMEOUT_MS });
-  return { ...plan, startedAtMs, recoveredAtMs: Date.now() };
+  const recoveredAtMs = Date.now();
+  if (rotation) await waitForOperation(rotation).catch(recordProblem);
+  return { ...plan, startedAtMs, recoveredAtMs };
 }

@@ -46,7 +46,7 @@ import {
   loadDataset,
   SYSBENCH_USER,
 } from "./dataset";
-import { RECOVERY_TIMEOUT_MS, runIncident, runOperation } from "./incidents";
+import { RECOVERY_TIMEOUT_MS, runIncident } from "./incidents";
 import { EnduranceObserver } from "./observer";
 import { planIncidents } from "./plan";
 import { checkRecoveryPoint, readWrittenRows } from "./recovery";
@@ -137,23 +137,12 @@ async function runLoadAndIncidents(writers: WriteLoadGenerator, sandbox: Product
     poll(Math.min(MINUTE_MS, runMs / 30), () => observer.pollObjects()),
   ];
   try {
-    for (const [index, plan] of planIncidents(seed, runMs, incidentIntervalMs).entries()) {
-      await waitUntilOffset(plan.offsetMs);
-      // Every fourth incident interrupts a rotation.
-      const what = index % 8 === 1 ? "passwords" : index % 8 === 5 ? "certificates" : undefined;
-      const rotation = what && runOperation({ type: "rotate", rotate: { what } }).catch(recordProblem);
-      log(
-        [
-          plan.kind,
-          plan.targetRole,
-          plan.durationMs > 0 && `${plan.durationMs} ms`,
-          what && `rotating ${what}`,
-        ]
-          .filter(Boolean)
-          .join(", "),
-      );
+    for (const plan of planIncidents(seed, runMs, incidentIntervalMs)) {
+      const { kind, offsetMs, targetRole, durationMs, rotates } = plan;
+      await waitUntilOffset(offsetMs);
+      const details = [targetRole, durationMs > 0 && `${durationMs} ms`, rotates && `rotating ${rotates}`];
+      log([kind, ...details.filter(Boolean)].join(", "));
       incidents.push(await runIncident(plan, sandbox.storePid, recordProblem));
-      await rotation;
     }
     await waitUntilOffset(runMs);
     if (isFullRun) await runTimedStep("the archive was pruned", () => waitForPruning(sandbox));

@@ -34,6 +34,8 @@ export interface PlannedIncident {
   readonly offsetMs: number;
   readonly durationMs: number;
   readonly targetRole?: "primary" | "replica";
+  /** The rotation that the incident interrupts. */
+  readonly rotates?: "passwords" | "certificates";
 }
 
 /** The share of incidents that affect the primary, among those that can affect any instance. */
@@ -51,7 +53,7 @@ export function planIncidents(seed: number, runMs: number, intervalMs: number): 
   const traits: Readonly<Record<IncidentKind, IncidentTraits>> = INCIDENTS;
   const kinds = Object.keys(INCIDENTS) as IncidentKind[];
   const halves = [kinds, kinds.filter((kind) => !traits[kind].restartsOurProcess)];
-  return halves.flatMap((allowed, half) => {
+  const incidents = halves.flatMap((allowed, half) => {
     const count = Math.floor(runMs / 2 / intervalMs);
     const rounds = Array.from({ length: Math.ceil(count / allowed.length) }, () => shuffle(allowed, random));
     return rounds
@@ -68,4 +70,7 @@ export function planIncidents(seed: number, runMs: number, intervalMs: number): 
         };
       });
   });
+  return incidents.map((incident, index) =>
+    index % 4 === 1 ? { ...incident, rotates: index % 8 === 1 ? "passwords" : "certificates" } : incident,
+  );
 }
