@@ -32,7 +32,7 @@ export interface RecoveryWindow {
   readonly to?: string;
   /** The latest gap that no backup covers. */
   readonly gap?: ArchiveGap;
-  /** Paths of the backups needed to recover to any time after `since`, oldest first. */
+  /** Paths of the backups needed to recover to any time after `since`, and to advance the window, oldest first. */
   readonly needs: readonly string[];
 }
 
@@ -107,7 +107,10 @@ export function computeRecoveryWindow(
     // Retention may keep only a newer dump, to which no binary logs can be applied.
     const later =
       covering.isGuest || covering.isSnapshot ? leading.filter((base) => durable.includes(base)) : [];
-    return [{ to, needed: [first, covering, ...later] }];
+    // If retention deleted every later backup before it was old enough to take over, nothing would ever be pruned.
+    const isAdvancing = at === ends.length - 1 && backupEndedBy(covering, since);
+    const successor = isAdvancing ? leading.slice(leading.indexOf(covering) + 1).slice(0, 1) : [];
+    return [{ to, needed: [first, covering, ...successor, ...later] }];
   });
   const last = periods.at(-1);
   // No new backup can close a gap in an earlier timeline.

@@ -145,7 +145,10 @@ async function runLoadAndIncidents(writers: WriteLoadGenerator, sandbox: Product
       incidents.push(await runIncident(plan, sandbox.storePid, recordProblem));
     }
     await waitUntilOffset(runMs);
-    if (isFullRun) await runTimedStep("the archive was pruned", () => waitForPruning(sandbox));
+    if (isFullRun)
+      await runTimedStep("the archive was pruned", () => waitForPruning(sandbox, observer)).catch(
+        recordProblem,
+      );
   } finally {
     isRunning = false;
     load.stdin?.end();
@@ -154,14 +157,14 @@ async function runLoadAndIncidents(writers: WriteLoadGenerator, sandbox: Product
   return { startedAtMs, endedAtMs: Date.now(), incidents, observer, loadResults, writes: writers.entries() };
 }
 
-/** Waits until the first segment has left the store, although later ones are there. */
-function waitForPruning({ bucketDirectory }: ProductionSandbox): Promise<void> {
+/** Waits until the first backup has expired, and the first segment has left the store. */
+function waitForPruning({ bucketDirectory }: ProductionSandbox, observer: EnduranceObserver): Promise<void> {
   return waitFor("the archive to be pruned", { deadlineMs: 30 * MINUTE_MS, intervalMs: 10_000 }, () => {
+    const [firstBackup = ""] = observer.backupPhases.keys();
+    if (!observer.deletedBackups.has(firstBackup)) return `the recovery window still needs ${firstBackup}`;
     const files = readdirSync(bucketDirectory, { recursive: true, encoding: "utf8" });
     const first = Math.min(...files.flatMap((file) => /\/(\d{10})\.json$/.exec(file)?.[1] ?? []).map(Number));
-    return Promise.resolve(
-      first > 1 && first < Infinity ? { value: undefined } : `the first segment is ${first}`,
-    );
+    return first > 1 && first < Infinity ? { value: undefined } : `the first segment is ${first}`;
   });
 }
 
@@ -222,7 +225,6 @@ function report(record: EnduranceRecord, data: DataConsistencyReport): void {
   if (!isFullRun)
     return printProgressLine(`pruning and growth are checked only in a run of ${FULL_RUN_MINUTES} minutes`);
   problems.push(...trends.flatMap(({ problem }) => problem ?? []));
-  if (observer.deletedBackups.size === 0) problems.push("retention deleted no backup");
 }
 
 async function main(): Promise<void> {

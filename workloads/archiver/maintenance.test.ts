@@ -21,7 +21,12 @@ describe("with backups on days 2, 10 and 18 of 20", () => {
 
   test("keeps the segments after the newest backup that precedes the keep period", async () => {
     const state = await archive.maintain();
-    expect(state).toMatchObject({ from: day(10.5), to: day(20.75), needs: [bases[1]], timelineStarts: [] });
+    expect(state).toMatchObject({
+      from: day(10.5),
+      to: day(20.75),
+      needs: bases.slice(1),
+      timelineStarts: [],
+    });
     expect([archive.firstStoredSegment, state.hole, state.overdue]).toEqual([11, undefined, undefined]);
     expect(await archive.planRestore(day(10.5))).toBe(bases[1]);
     expect((await archive.check()).pruneRequest).toBeUndefined();
@@ -51,7 +56,7 @@ describe("with backups on days 2, 10 and 18 of 20", () => {
 
   test("prunes no more when its own clock is a month ahead", async () => {
     archive.clockSkewDays = 30;
-    expect((await archive.maintain()).needs).toEqual([bases[1]]);
+    expect((await archive.maintain()).needs).toEqual(bases.slice(1));
     expect(archive.firstStoredSegment).toBe(11);
   });
 
