@@ -45,7 +45,7 @@ export class ScheduledCluster extends OperationTestHarness {
   /** Containers that are not listed exit successfully. */
   async finishTrial(states: Record<string, object> = {}, runs = 2): Promise<void> {
     expect(this.trials()).toHaveLength(1);
-    await this.finishPod(this.trials()[0], states, runs);
+    await this.finishPod(this.trials()[0]!, states, runs);
   }
 
   findPod = (name: string) => this.kube.find<Pod>(`Pod retail/${name}`);
