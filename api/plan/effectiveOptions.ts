@@ -41,11 +41,11 @@ function computeMaxPoolBytes(limitBytes: number): number {
  * a small container.
  */
 export function computeDefaultOptions(memoryBytes: number, limitBytes = Infinity): MyCnfOptions {
-  const half = floorToMib(Math.max(memoryBytes / 2, 32 * MIB));
+  const pool = floorToMib(clamp(memoryBytes / 2, 32 * MIB, computeMaxPoolBytes(limitBytes)));
   return {
     binlog_expire_logs_seconds: "604800",
-    innodb_buffer_pool_size: String(Math.min(half, computeMaxPoolBytes(limitBytes))),
-    innodb_redo_log_capacity: String(floorToMib(clamp(half / 2, 64 * MIB, 8 * GIB))),
+    innodb_buffer_pool_size: String(pool),
+    innodb_redo_log_capacity: String(floorToMib(clamp(pool / 2, 64 * MIB, 8 * GIB))),
     max_connections: String(Math.round(clamp((memoryBytes / GIB) * 100, 50, 1000))),
     temptable_max_ram: String(floorToMib(clamp(memoryBytes / 16, 16 * MIB, GIB))),
   };
