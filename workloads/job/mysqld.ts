@@ -31,6 +31,8 @@ export interface JobMysqldConfig {
   readonly encryption?: MemberEncryptionConfig;
   /** Receives the progress of checks of the server's tables and pages. */
   readonly progress?: JobProgressTracker;
+  /** Replaces START_IDLE_MS in tests. */
+  readonly startIdleMs?: number;
 }
 
 export const buildJobMysqldConfig = (
@@ -101,6 +103,13 @@ export const NON_DURABLE_MYSQLD_OPTIONS: JobMysqldOptions = {
 const POLL_MS = 50;
 /** A shutdown may take any time while it flushes the buffer pool, but only this long without any I/O. */
 const SHUTDOWN_IDLE_MS = 300_000;
+/** A start that does no I/O for this long has hung. */
+const START_IDLE_MS = 60_000;
+/**
+ * If the redo records fill the buffer pool, InnoDB applies them in batches, and can deadlock for lack of a free
+ * page (seen with 9.7.4). It then does so at every start, but another pool size moves the ends of the batches.
+ */
+const FALLBACK_POOL_SIZES = ["80M", "96M"];
 const MAX_ERROR_LINES = 20;
 
 /** Returns the binary's version, such as "9.7.4". */
@@ -178,29 +187,21 @@ export class JobMysqld {
       throw server.buildError("mysqld failed to initialise its data directory", exitStatus);
   }
 
-  /** Resolves when mysqld accepts queries. Crash recovery may take a long time. */
+  /** Resolves when mysqld accepts queries. Crash recovery may take a long time, and is restarted if it hangs. */
   static async start(
     config: JobMysqldConfig,
     datadir: string,
     options: JobMysqldOptions,
   ): Promise<JobMysqld> {
-    const server = await JobMysqld.spawn(config, datadir, options);
-    for (;;) {
-      if (server.hasExited) {
-        await server.cleanUp();
-        throw server.buildError("mysqld did not start", await server.exitStatus);
-      }
-      try {
-        await server.sessions.query("DO 0");
-        return server;
-      } catch (error) {
-        if (error instanceof Error && "errno" in error && UNKNOWN_ACCOUNT_ERRORS.includes(error.errno)) {
-          await server.kill();
-          throw error;
-        }
-        await sleep(POLL_MS);
-      }
+    let server = await JobMysqld.spawn(config, datadir, options);
+    for (const size of FALLBACK_POOL_SIZES) {
+      if (await server.waitUntilReady(config.startIdleMs ?? START_IDLE_MS)) return server;
+      await server.kill();
+      server = await JobMysqld.spawn(config, datadir, { innodb_buffer_pool_size: size, ...options });
     }
+    // A very slow volume looks like a hang, so only the Job's own stall detection ends the last attempt.
+    await server.waitUntilReady(Infinity);
+    return server;
   }
 
   private static async spawn(
@@ -233,6 +234,32 @@ export class JobMysqld {
       killSignal: "SIGKILL",
     });
     return new JobMysqld(child, runDirectory, config);
+  }
+
+  /** Returns false if mysqld has done no I/O for `idleMs`. @throws Error if it exits or rejects the account */
+  private async waitUntilReady(idleMs: number): Promise<boolean> {
+    const isActive = createIoActivityProbe(this.child.pid ?? process.pid);
+    let probedAt = performance.now();
+    for (;;) {
+      if (this.hasExited) {
+        await this.cleanUp();
+        throw this.buildError("mysqld did not start", await this.exitStatus);
+      }
+      try {
+        await this.sessions.query("DO 0");
+        return true;
+      } catch (error) {
+        if (error instanceof Error && "errno" in error && UNKNOWN_ACCOUNT_ERRORS.includes(error.errno)) {
+          await this.kill();
+          throw error;
+        }
+      }
+      if (performance.now() - probedAt >= idleMs) {
+        if (!isActive()) return false;
+        probedAt = performance.now();
+      }
+      await sleep(POLL_MS);
+    }
   }
 
   get socket(): string {
