@@ -1,6 +1,7 @@
 /** Records the elections, backups, restore tests and resource usage of an endurance run. */
 import { readdirSync } from "node:fs";
 import { basename } from "node:path";
+import { readPrivateMemoryBytes } from "../../agent/runtime/hostStats";
 import type { MySQLBackup } from "../../api/kinds/mysqlbackup";
 import type { MySQLBackupSchedule } from "../../api/kinds/mysqlbackupschedule";
 import type { KubeObject } from "../../lib/kube/objects";
@@ -9,7 +10,6 @@ import { kubectlJson } from "../../sandbox/kube";
 import { readLongestCpuWaitMs } from "../kit/cluster/cpuWaits";
 import { readInstancePods, readMemberStatuses } from "../kit/cluster/read";
 import { findWritablePrimary } from "../kit/cluster/snapshot";
-import { readProcessUsage } from "../kit/cluster/usage";
 import { ENDURANCE_CLUSTER } from "./dataset";
 import type { UsageSample } from "./verdict";
 
@@ -72,11 +72,13 @@ export class EnduranceObserver {
   /** Our processes are the ones that run on Node.js. A pod that is restarting is skipped. */
   private async sampleProcesses(pod: string, atMs: number): Promise<void> {
     for (const { pid, cmdline } of await listPodProcesses(pod).catch(() => [])) {
-      if (basename(cmdline[0] ?? "") !== "node") continue;
+      // The resident size would include the executable's pages, which the kernel evicts and reads again.
+      const bytes = readPrivateMemoryBytes(pid);
+      if (basename(cmdline[0] ?? "") !== "node" || bytes === undefined) continue;
       const script = cmdline.find((argument) => /\.c?js$/.test(argument)) ?? "node";
       const sample = { subject: `${basename(pod)} ${basename(script)}`, atMs, pid };
       this.usage.push(
-        { ...sample, unit: "MiB", value: Math.round(readProcessUsage(pid).rssBytes / 1024 ** 2) },
+        { ...sample, unit: "MiB", value: Math.round(bytes / 1024 ** 2) },
         { ...sample, unit: "descriptors", value: readdirSync(`/proc/${pid}/fd`).length },
       );
     }

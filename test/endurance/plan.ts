@@ -17,10 +17,11 @@ const INCIDENTS = {
   "node-drained": { target: "either", seconds: [10, 40], restartsOurProcess: true },
   "pod-frozen": { target: "either", seconds: [2, 15] },
   "cable-pulled": { target: "either", seconds: [2, 15] },
-  "node-lost": { target: "either", seconds: [5, 20] },
+  // A node that misses its heartbeats for this long can lose the pods of our Deployments.
+  "node-lost": { target: "either", seconds: [5, 20], restartsOurProcess: true },
+  "api-server-frozen": { seconds: [10, 30], restartsOurProcess: true },
   "slow-disk": { target: "either", seconds: [20, 60] },
   switchover: { target: "primary" },
-  "api-server-frozen": { seconds: [10, 30] },
   "store-frozen": { seconds: [30, 90] },
   "controller-deleted": { restartsOurProcess: true },
   "archiver-deleted": { restartsOurProcess: true },

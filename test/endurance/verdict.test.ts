@@ -12,7 +12,7 @@ test("a full run has every kind of incident, and restarts our processes only in 
   expect(new Set(plan.map(({ kind }) => kind)).size).toBe(13);
   const late = plan.filter(({ offsetMs }) => offsetMs >= RUN_MS / 2);
   expect(late).toHaveLength(16);
-  expect(late.filter(({ kind }) => /deleted|drained|agent/.test(kind))).toEqual([]);
+  expect(late.filter(({ kind }) => /deleted|node|agent|api-server/.test(kind))).toEqual([]);
 });
 
 const entries: WriteLogEntry[] = [
