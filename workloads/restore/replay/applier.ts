@@ -24,6 +24,8 @@ const ACCOUNT_FILE = "account.sql";
 const POLL_INTERVAL_MS = 250;
 /** One idle poll is not enough, because the applier may be about to read the next transaction. */
 const MAX_IDLE_POLLS = 8;
+/** A coordinator that merely lacks CPU time looks deadlocked for a moment. */
+const MAX_DEADLOCKED_POLLS = 40;
 
 /**
  * Uses a member's applier settings (agent/mysqld/config/config.ts), so that the result is the same. Grant tables
@@ -152,7 +154,7 @@ export class BinlogApplier {
       .slice(-files.length - 1, -1);
     await renameFiles(files, logs);
     await server.query("START REPLICA SQL_THREAD");
-    const failure = await this.waitUntilApplied(batch);
+    const failure = await this.waitUntilApplied(batch, settings === ANY_FORMAT_CHANNEL);
     await server.query("STOP REPLICA");
     await renameFiles(logs, files);
     await server.query("RESET REPLICA ALL");
@@ -161,8 +163,13 @@ export class BinlogApplier {
     return failure;
   }
 
-  private async waitUntilApplied({ gtids, onProgress }: RelayLogBatch): Promise<string | undefined> {
-    for (let idle = 0; ; await sleep(POLL_INTERVAL_MS)) {
+  /** @param canResume whether the channel saves its position. One that starts again meets the same deadlock. */
+  private async waitUntilApplied(
+    { gtids, onProgress }: RelayLogBatch,
+    canResume: boolean,
+  ): Promise<string | undefined> {
+    let remainingAtDeadlock = Infinity;
+    for (let idle = 0, deadlocked = 0; ; await sleep(POLL_INTERVAL_MS)) {
       const state = await this.readState();
       const remaining = subtractGtidSet(gtids, state.executedGtids);
       onProgress(1 - countGtids(remaining) / Math.max(1, countGtids(gtids)));
@@ -171,6 +178,17 @@ export class BinlogApplier {
       if (idle === MAX_IDLE_POLLS)
         return `binary log replay finished without applying ${formatGtidSet(remaining)}`;
       idle = state.isIdle ? idle + 1 : 0;
+
+      const coordinator = findDeadlockedCoordinator(await this.server.query(APPLIER_THREADS));
+      deadlocked = coordinator === undefined ? 0 : deadlocked + 1;
+      if (deadlocked < MAX_DEADLOCKED_POLLS) continue;
+      // STOP REPLICA alone would wait for the coordinator forever.
+      await this.server.query(`KILL ${coordinator}`);
+      if (!canResume || countGtids(remaining) === remainingAtDeadlock)
+        return `binary log replay deadlocked before applying ${formatGtidSet(remaining)}`;
+      [remainingAtDeadlock, deadlocked] = [countGtids(remaining), 0];
+      await this.server.query("STOP REPLICA");
+      await this.server.query("START REPLICA SQL_THREAD");
     }
   }
 
@@ -203,6 +221,19 @@ export class BinlogApplier {
 
 const WORKERS =
   "SELECT last_error_number number, last_error_message message, applying_transaction applying FROM performance_schema.replication_applier_status_by_worker";
+
+const APPLIER_THREADS = "SELECT id, state FROM information_schema.processlist WHERE user = 'system user'";
+
+/**
+ * Returns the ID of a coordinator that waits for a transaction although no worker has one. MySQL 9.7.4 does so
+ * forever on some valid logs, and gets past that transaction only if it is restarted shortly before it.
+ */
+export function findDeadlockedCoordinator(threads: readonly SqlResultRow[]): number | undefined {
+  const [busy, ...others] = threads.filter(({ state }) => state !== "Waiting for an event from Coordinator");
+  const isDeadlocked =
+    others.length === 0 && busy?.["state"] === "Waiting for dependent transaction to commit";
+  return isDeadlocked ? Number(busy["id"]) : undefined;
+}
 
 interface ApplierStatus {
   readonly failure?: string;
