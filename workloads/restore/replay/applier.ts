@@ -181,15 +181,20 @@ export class BinlogApplier {
 
       const coordinator = findDeadlockedCoordinator(await this.server.query(APPLIER_THREADS));
       deadlocked = coordinator === undefined ? 0 : deadlocked + 1;
-      if (deadlocked < MAX_DEADLOCKED_POLLS) continue;
-      // STOP REPLICA alone would wait for the coordinator forever.
-      await this.server.query(`KILL ${coordinator}`);
+      if (coordinator === undefined || deadlocked < MAX_DEADLOCKED_POLLS) continue;
+      await this.killCoordinator(coordinator);
       if (!canResume || countGtids(remaining) === remainingAtDeadlock)
         return `binary log replay deadlocked before applying ${formatGtidSet(remaining)}`;
       [remainingAtDeadlock, deadlocked] = [countGtids(remaining), 0];
-      await this.server.query("STOP REPLICA");
       await this.server.query("START REPLICA SQL_THREAD");
     }
+  }
+
+  /** STOP REPLICA waits forever for a deadlocked coordinator, even if it directly follows the KILL. */
+  private async killCoordinator(id: number): Promise<void> {
+    await this.server.query(`KILL ${id}`);
+    do await sleep(POLL_INTERVAL_MS);
+    while ((await this.server.query("SHOW REPLICA STATUS"))[0]?.["Replica_SQL_Running"] === "Yes");
   }
 
   private async readState(): Promise<ApplierState> {
