@@ -62,6 +62,8 @@ import { listUsageTrends, type FinishedIncident } from "./verdict";
 /** In a shorter run, nothing is pruned and usage has not levelled off, so neither is checked. */
 const FULL_RUN_MINUTES = 130;
 const MINUTE_MS = 60_000;
+/** A restore uses one core at most, and often waits for Kubernetes. */
+const CONCURRENT_RESTORES = 3;
 
 const minutes = readPositiveNumberFromEnv("MINUTES", FULL_RUN_MINUTES);
 const seed = readPositiveNumberFromEnv("SEED", 1);
@@ -171,10 +173,14 @@ function waitForPruning({ bucketDirectory }: ProductionSandbox, observer: Endura
 async function checkRecoveryWindow(written: WriterRunLog): Promise<void> {
   const finalRows = await readWrittenRows(ENDURANCE_CLUSTER, { run: written.run, documents, instances: 3 });
   const random = createSeededRandom(seed);
-  for (let point = 1; point <= recoveryPoints; point++) {
-    const check = { name: `restored-${point}`, fraction: random(), documents, log: written, finalRows };
-    await runTimedStep(`recovery ${point}`, () => checkRecoveryPoint(check)).then(log, recordProblem);
-  }
+  const pending = Array.from({ length: recoveryPoints }, (_, index) => index + 1).values();
+  const restorePending = async (): Promise<void> => {
+    for (const point of pending) {
+      const check = { name: `restored-${point}`, fraction: random(), documents, log: written, finalRows };
+      await runTimedStep(`recovery ${point}`, () => checkRecoveryPoint(check)).then(log, recordProblem);
+    }
+  };
+  await Promise.all(Array.from({ length: CONCURRENT_RESTORES }, restorePending));
 }
 
 /** Prints and writes the results, and adds what they show to `problems`. */
