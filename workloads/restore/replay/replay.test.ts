@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { formatGtidSet } from "../../../api/mysql/gtid";
 import { formatCommitTime } from "../../binlog/spool";
 import { collectItems, splitIntoChunks } from "../../../test/kit/streams";
-import { evaluateApplierStatus, findDeadlockedCoordinator } from "./applier";
+import { evaluateApplierStatus } from "./applierProgress";
 import { parseTimestampMicros } from "../../binlog/timestamp";
 import {
   scanBinlogSegment,
@@ -110,16 +110,4 @@ test.each([
   ],
 ])("evaluates the applier's status when %s", (_, status, workers, is) =>
   expect(evaluateApplierStatus(status, workers)).toEqual(is),
-);
-
-const DEPENDENT = "Waiting for dependent transaction to commit";
-const NO_WORK = "Waiting for an event from Coordinator";
-
-test.each([
-  [[NO_WORK, DEPENDENT, NO_WORK], 1],
-  [[DEPENDENT, NO_WORK, "Applying batch of row changes (write)"], undefined],
-  [["Reading event from the relay log", NO_WORK], undefined],
-  [[], undefined],
-])("of applier threads in the states %j, the deadlocked coordinator is %s", (states, id) =>
-  expect(findDeadlockedCoordinator(states.map((state, id) => ({ id, state })))).toBe(id),
 );
