@@ -132,8 +132,11 @@ beforeAll(async () => {
   all = known;
   history = await second.transactions();
   const at = formatCommitTime((history.at(-1)?.committedMicros ?? 0) + HOUR_US);
-  const reached = { format: 1, at, gtids: formatGtidSet(all), number: 1_000 } as const;
-  await new BinlogSegmentStore(store, CLUSTER, location.key).checkpoints.write(reached);
+  const segments = new BinlogSegmentStore(store, CLUSTER, location.key);
+  // A higher number would tell a restore that the last segments are missing.
+  let number = 1;
+  while (await segments.read(number + 1)) number++;
+  await segments.checkpoints.write({ format: 1, at, gtids: formatGtidSet(all), number });
 }, 600_000);
 
 afterAll(async () => {
