@@ -9,7 +9,7 @@ import { basename, dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { BackupJobResult, RestoreTarget } from "../../../../api/wire/backups";
 import { formatGtidSet, parseGtidSet, subtractGtidSet, type GtidSet } from "../../../../api/mysql/gtid";
-import { BinlogSegmentStore } from "../../../../workloads/repository/archive/segments";
+import { BinlogSegmentStore, listSegmentNumbers } from "../../../../workloads/repository/archive/segments";
 import { formatCommitTime } from "../../../../workloads/binlog/spool";
 import { isIncludedInBackup } from "../../../../workloads/repository/backups/tar";
 import type { JobMysqldConfig } from "../../../../workloads/job/mysqld";
@@ -134,8 +134,7 @@ beforeAll(async () => {
   const at = formatCommitTime((history.at(-1)?.committedMicros ?? 0) + HOUR_US);
   const segments = new BinlogSegmentStore(store, CLUSTER, location.key);
   // A higher number would tell a restore that the last segments are missing.
-  let number = 1;
-  while (await segments.read(number + 1)) number++;
+  const number = Math.max(...listSegmentNumbers(await segments.list()));
   await segments.checkpoints.write({ format: 1, at, gtids: formatGtidSet(all), number });
 }, 600_000);
 
