@@ -72,9 +72,10 @@ export class EnduranceObserver {
   /** Our processes are the ones that run on Node.js. A pod that is restarting is skipped. */
   private async sampleProcesses(pod: string, atMs: number): Promise<void> {
     for (const { pid, cmdline } of await listPodProcesses(pod).catch(() => [])) {
+      if (basename(cmdline[0] ?? "") !== "node") continue;
       // The resident size would include the executable's pages, which the kernel evicts and reads again.
       const bytes = readPrivateMemoryBytes(pid);
-      if (basename(cmdline[0] ?? "") !== "node" || bytes === undefined) continue;
+      if (bytes === undefined) continue;
       const script = cmdline.find((argument) => /\.c?js$/.test(argument)) ?? "node";
       const sample = { subject: `${basename(pod)} ${basename(script)}`, atMs, pid };
       this.usage.push(
