@@ -21,6 +21,8 @@ import { formatBaselineServiceName } from "./manifests";
 import { findPrimaryInView, getGroupMemberState } from "./views";
 
 const READY_TIMEOUT_MS = 180_000;
+/** A switchover returns only after the new primary has applied its backlog. */
+const SWITCHOVER_TIMEOUT_MS = 120_000;
 
 export class GroupReplicationTrialCluster implements FailoverTrialCluster {
   readonly target: ClientConnectionOptions;
@@ -154,7 +156,7 @@ export class GroupReplicationTrialCluster implements FailoverTrialCluster {
     const at = Date.now();
     await this.group
       .getMember(primary)
-      .query(`SELECT group_replication_set_as_primary('${next.id}')`, 30_000);
+      .query(`SELECT group_replication_set_as_primary('${next.id}')`, SWITCHOVER_TIMEOUT_MS);
     return { at };
   }
 
