@@ -5,7 +5,7 @@ import {
   type DataConsistencyReport,
   type WriterRunLog,
 } from "../../kit/clients/consistency";
-import { sleep, waitFor } from "../../kit/waits";
+import { sleep, waitFor, WaitTimeoutError } from "../../kit/waits";
 import { getFirstErrorLine } from "../../kit/errors";
 import type { FailoverTrialClients } from "./clients";
 import { computeReconnectBoundaries, splitOutageIntoPhases } from "./phases";
@@ -26,6 +26,7 @@ import { createReplicaBacklog } from "./replicaBacklog";
 const FAILOVER_TIMEOUT_MS = 90_000;
 const HEALTHY_TIMEOUT_MS = 180_000;
 const VERIFY_TIMEOUT_MS = 30_000;
+const BASELINE_REJOIN_TIMEOUT_MS = 60_000;
 /**
  * Clients write for this long before the fault. The random part keeps faults from synchronising with any
  * timer.
@@ -82,6 +83,8 @@ export async function runFailoverTrial(options: FailoverTrialOptions): Promise<F
     throw cause;
   }
   const totals = await clients.stopRun();
+  if (recovery.rejoinedAt === undefined)
+    await subject.waitForRejoin(primaryBefore.primary, HEALTHY_TIMEOUT_MS);
   const dataCheck = await verifyTrialData(subject, [{ run, entries: clients.entries() }]);
   const end = await subject.waitUntilHealthy(HEALTHY_TIMEOUT_MS);
   const record: FailoverTrialRecord = {
@@ -119,7 +122,7 @@ export async function waitForStableEndpoints(subject: FailoverTrialCluster): Pro
 interface Recovery {
   readonly faultAt: number;
   readonly newPrimary: PrimaryAndTerm;
-  readonly rejoinedAt: number;
+  readonly rejoinedAt: number | undefined;
   readonly phaseBoundaries: Awaited<ReturnType<FailoverTrialCluster["readPhaseBoundaries"]>>;
 }
 
@@ -142,10 +145,29 @@ async function waitForRecovery(
     const phaseBoundaries = await subject.readPhaseBoundaries(injected.at, newPrimary);
     await undo?.();
     undo = undefined;
-    await subject.waitForRejoin(before.primary, HEALTHY_TIMEOUT_MS);
-    return { faultAt: injected.at, newPrimary, rejoinedAt: Date.now(), phaseBoundaries };
+    const rejoinedAt = await waitForRejoinUnderLoad(subject, before.primary);
+    return { faultAt: injected.at, newPrimary, rejoinedAt, phaseBoundaries };
   } finally {
     await undo?.();
+  }
+}
+
+/**
+ * Returns the time at which the instance rejoined. Without flow control, a member of a group may never catch up
+ * while the clients write. That does not invalidate the trial's downtime, so a baseline returns undefined instead
+ * of throwing.
+ */
+async function waitForRejoinUnderLoad(
+  subject: FailoverTrialCluster,
+  instance: string,
+): Promise<number | undefined> {
+  const isBaseline = subject.name !== "porpoise";
+  try {
+    await subject.waitForRejoin(instance, isBaseline ? BASELINE_REJOIN_TIMEOUT_MS : HEALTHY_TIMEOUT_MS);
+    return Date.now();
+  } catch (cause) {
+    if (isBaseline && cause instanceof WaitTimeoutError) return undefined;
+    throw cause;
   }
 }
 
@@ -161,7 +183,7 @@ async function measureOutage(
   const entries = clients.entries();
   const window = { from: faultAt, to: Date.now() };
   const outage = findLongestWriteGap(entries, window);
-  const backMs = rejoinedAt - faultAt;
+  const backMs = rejoinedAt === undefined ? undefined : rejoinedAt - faultAt;
   if (!outage)
     return Promise.resolve({
       backMs,

@@ -12,7 +12,7 @@ export interface FailoverTrialRecord extends ScheduledTrial {
   readonly outageMs?: number;
   /** The longest gap for any single client. */
   readonly worstWriterMs?: number;
-  /** Time from the fault until the former primary rejoined the quorum. */
+  /** Time from the fault until the former primary rejoined the quorum, if it did so under load. */
   readonly backMs?: number;
   /** The duration of the whole trial. */
   readonly cycleMs: number;
