@@ -113,8 +113,9 @@ test("a short run does not replace the published results of a full run", () => {
 /** Guards against a short run overwriting the results that the documentation cites. */
 test("the published results come from one commit and have enough trials for every scenario", () => {
   const published = parseTrialCsv(readFileSync(join(PUBLISHED_RESULTS_DIRECTORY, "failover.csv"), "utf8"));
-  for (const name of PUBLISHED_FAILOVER_ROWS.filter((row) => !hasBacklog(row))) {
-    expect(listTrialDurations(published, name, "porpoise").length, name).toBeGreaterThanOrEqual(20);
+  for (const name of PUBLISHED_FAILOVER_ROWS) {
+    const minTrials = hasBacklog(name) ? 5 : 20;
+    expect(listTrialDurations(published, name, "porpoise").length, name).toBeGreaterThanOrEqual(minTrials);
     if (
       FAILOVER_SCENARIO_NAMES.some(
         (row) => row === name && !isFaultSupportedByBaseline(FAILOVER_SCENARIOS[row].fault),
