@@ -91,19 +91,20 @@ async function readLastRecovery(field: "executed" | "unrecorded") {
   return parseGtidSet(JSON.parse(matches?.at(-1) ?? "{}")[field]);
 }
 
-test.skipIf(IS_ENCRYPTED)(
-  "transactions that reached only the binary log are applied again",
-  { retry: 2 },
-  async () => {
-    // InnoDB may still flush for a checkpoint, in which case the last assertion fails and the test is retried.
+test.skipIf(IS_ENCRYPTED)("transactions that reached only the binary log are applied again", async () => {
+  // A checkpoint can flush the redo log just before the cut. Such a cut must succeed too, but it does not
+  // reach this case, so the test cuts the power again.
+  let wasOnlyInBinlog = false;
+  for (let cuts = 0; cuts < 3 && !wasOnlyInBinlog; cuts += 1) {
     await replica.sql("SET GLOBAL innodb_flush_log_at_timeout=600");
     await replicate(...Array.from({ length: 20 }, () => INSERT));
     await cutPower({ flushesBinlog: true });
     const logged = await readGtidsFromLogs(join(datadir, "binlog.index"));
     expect(await rejoin()).toEqual([RECOVERED]);
-    expect(containsGtidSet(await readLastRecovery("executed"), logged.gtids)).toBe(false);
-  },
-);
+    wasOnlyInBinlog = !containsGtidSet(await readLastRecovery("executed"), logged.gtids);
+  }
+  expect(wasOnlyInBinlog).toBe(true);
+});
 
 test("statements that did nothing are not repeated, even across the primary's compressed log files", async () => {
   await primary.sql("SET GLOBAL binlog_transaction_compression=ON");
