@@ -5,6 +5,7 @@ import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { getAccountName } from "../../../api/kinds/mysqluser";
 import { getClusterNamespace } from "../../../api/kinds/object";
 import { formatAdmissionDenial, formatValidationProblem } from "../../../api/kinds/problem";
+import { groupByKey } from "../../../utils/groupBy";
 import { hasEverHadPrimary } from "../../core/cluster/cluster";
 import {
   isUserResource,
@@ -104,12 +105,7 @@ const getMysqlNameKey = (object: AccountResource): string =>
 function groupByMysqlName(
   objects: readonly AccountResource[],
 ): ReadonlyMap<string, readonly AccountResource[]> {
-  const groups = new Map<string, AccountResource[]>();
-  for (const object of objects) {
-    const group = groups.get(getMysqlNameKey(object)) ?? [];
-    groups.set(getMysqlNameKey(object), group);
-    group.push(object);
-  }
+  const groups = groupByKey(objects, getMysqlNameKey);
   for (const group of groups.values()) if (group.length > 1) group.sort(compareByAge);
   return groups;
 }
