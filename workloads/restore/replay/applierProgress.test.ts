@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { parseGtidSet } from "../../../api/mysql/gtid";
-import { waitUntilApplied } from "./applierProgress";
+import { evaluateApplierStatus, waitUntilApplied } from "./applierProgress";
 
 const SERVER = "03e720b1-e5ba-11f1-ab5e-02fc00000001";
 const DEPENDENT = "Waiting for dependent transaction to commit";
@@ -60,3 +60,38 @@ test.each([
   const phase = { applied: 4, states, polls };
   expect(await replay([phase, { ...phase, states: [], polls: 1 }, phase])).toEqual({ commands: [] });
 });
+
+const RUNS = { Replica_SQL_Running: "Yes", Replica_SQL_Running_State: "Reading event from the relay log" };
+const READ = {
+  ...RUNS,
+  Replica_SQL_Running_State: "Replica has read all relay log; waiting for more updates",
+};
+const STOPPED = {
+  Replica_SQL_Running: "No",
+  Replica_SQL_Running_State: "",
+  Last_SQL_Error: "Coordinator stopped",
+};
+
+test.each([
+  ["it is reading the relay log", RUNS, [{ number: 0, applying: "" }], { isIdle: false }],
+  ["a worker is still applying", READ, [{ number: 0, applying: `${SERVER}:5` }], { isIdle: false }],
+  ["everything is applied", READ, [{ number: 0, applying: "" }], { isIdle: true }],
+  [
+    "a worker has failed",
+    STOPPED,
+    [
+      { number: 0, message: "", applying: "" },
+      { number: 1032, message: "Worker 2 failed executing transaction" },
+    ],
+    { isIdle: false, failure: "Worker 2 failed executing transaction" },
+  ],
+  ["the coordinator has failed", STOPPED, [], { isIdle: false, failure: "Coordinator stopped" }],
+  [
+    "it has stopped without an error",
+    { Replica_SQL_Running: "No" },
+    [],
+    { isIdle: false, failure: "the applier stopped without an error message" },
+  ],
+])("evaluates the applier's status when %s", (_, status, workers, is) =>
+  expect(evaluateApplierStatus(status, workers)).toEqual(is),
+);

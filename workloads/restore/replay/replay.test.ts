@@ -1,11 +1,10 @@
-/** Tests the parts of a replay that need no mysqld: transaction headers, timestamps and applier status. */
+/** Tests the parts of a replay that need no mysqld: transaction headers and timestamps. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { formatGtidSet } from "../../../api/mysql/gtid";
 import { formatCommitTime } from "../../binlog/spool";
 import { collectItems, splitIntoChunks } from "../../../test/kit/streams";
-import { evaluateApplierStatus } from "./applierProgress";
 import { parseTimestampMicros } from "../../binlog/timestamp";
 import {
   scanBinlogSegment,
@@ -75,39 +74,4 @@ test.each(["2026-11-13T02:30:00", "2026-13-13T02:30:00Z", "yesterday"])(
 test.each(["3026-11-21T00:00:00Z", "0001-11-21T00:00:00Z"])(
   "rejects %s, which cannot be represented in microseconds",
   (text) => expect(() => parseTimestampMicros(text)).toThrow("is out of range. Use a year from 1685 to 2254"),
-);
-
-const RUNS = { Replica_SQL_Running: "Yes", Replica_SQL_Running_State: "Reading event from the relay log" };
-const READ = {
-  ...RUNS,
-  Replica_SQL_Running_State: "Replica has read all relay log; waiting for more updates",
-};
-const STOPPED = {
-  Replica_SQL_Running: "No",
-  Replica_SQL_Running_State: "",
-  Last_SQL_Error: "Coordinator stopped",
-};
-
-test.each([
-  ["it is reading the relay log", RUNS, [{ number: 0, applying: "" }], { isIdle: false }],
-  ["a worker is still applying", READ, [{ number: 0, applying: `${SERVER}:5` }], { isIdle: false }],
-  ["everything is applied", READ, [{ number: 0, applying: "" }], { isIdle: true }],
-  [
-    "a worker has failed",
-    STOPPED,
-    [
-      { number: 0, message: "", applying: "" },
-      { number: 1032, message: "Worker 2 failed executing transaction" },
-    ],
-    { isIdle: false, failure: "Worker 2 failed executing transaction" },
-  ],
-  ["the coordinator has failed", STOPPED, [], { isIdle: false, failure: "Coordinator stopped" }],
-  [
-    "it has stopped without an error",
-    { Replica_SQL_Running: "No" },
-    [],
-    { isIdle: false, failure: "the applier stopped without an error message" },
-  ],
-])("evaluates the applier's status when %s", (_, status, workers, is) =>
-  expect(evaluateApplierStatus(status, workers)).toEqual(is),
 );
