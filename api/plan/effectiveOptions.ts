@@ -35,6 +35,9 @@ function computeMaxPoolBytes(limitBytes: number): number {
   return Math.floor(spareBytes / unitBytes) * unitBytes;
 }
 
+const computeRedoLogCapacity = (poolBytes: number): string =>
+  String(floorToMib(clamp(poolBytes / 2, 64 * MIB, 8 * GIB)));
+
 /**
  * Returns the default options for a container with this much memory. The buffer pool gets half, unless a full
  * pool would then exceed the container's limit. MySQL 9.7's default `temptable_max_ram` of 1 GiB would exceed
@@ -45,10 +48,21 @@ export function computeDefaultOptions(memoryBytes: number, limitBytes = Infinity
   return {
     binlog_expire_logs_seconds: "604800",
     innodb_buffer_pool_size: String(pool),
-    innodb_redo_log_capacity: String(floorToMib(clamp(pool / 2, 64 * MIB, 8 * GIB))),
+    innodb_redo_log_capacity: computeRedoLogCapacity(pool),
     max_connections: String(Math.round(clamp((memoryBytes / GIB) * 100, 50, 1000))),
     temptable_max_ram: String(floorToMib(clamp(memoryBytes / 16, 16 * MIB, GIB))),
   };
+}
+
+/**
+ * InnoDB does not start without enough redo log for `innodb_thread_concurrency`. Admission checks that option
+ * against the default for the memory alone, so a small memory limit must not reduce the redo log.
+ */
+function keepRedoLogForThreads(memoryBytes: number, requested: MyCnfOptions): MyCnfOptions {
+  const limitsThreads = Object.entries(requested).some(
+    ([name, value]) => toBareOptionName(name) === "innodb_thread_concurrency" && value !== "0",
+  );
+  return limitsThreads ? { innodb_redo_log_capacity: computeRedoLogCapacity(memoryBytes / 2) } : {};
 }
 
 /** Four applier workers and MySQL's default table caches suit a container with up to this much memory. */
@@ -118,6 +132,7 @@ export function computeEffectiveOptions(
   const requested = Object.fromEntries(user) as MyCnfOptions;
   const all = {
     ...computeDefaultOptions(memoryBytes, limitBytes),
+    ...keepRedoLogForThreads(memoryBytes, requested),
     ...computeLargeInstanceOptions(memoryBytes, requested),
     ...deriveCharacterSetOption(requested),
     ...requested,

@@ -70,6 +70,18 @@ test.each([
   expect(options["innodb_buffer_pool_size"]).toBe(String(pool * 1024 ** 2));
 });
 
+test.each([
+  [{}, 64],
+  [{ innodb_thread_concurrency: 0 }, 64],
+  [{ innodb_thread_concurrency: 1000 }, 256],
+  [{ "loose-innodb-thread-concurrency": "1000" }, 256],
+  [{ innodb_thread_concurrency: 8, innodb_redo_log_capacity: 32 * 1024 ** 2 }, 32],
+])("with a memory limit of 1Gi and the options %j, the redo log has %i MiB", (config, redo) => {
+  const cluster = buildSampleCluster({ config, resources: { limits: { memory: "1Gi" } } });
+  const { options } = computeClusterMysqlOptions(cluster);
+  expect(options["innodb_redo_log_capacity"]).toBe(String(redo * 1024 ** 2));
+});
+
 test("the buffer pool of a held template fits its limit, even if the spec no longer has one", () => {
   const held = new Map([["", [{ limits: { memory: "1Gi" } }]]]);
   const { options } = computeClusterMysqlOptions(buildSampleCluster(), held);
