@@ -13,6 +13,7 @@ import { getContainerdSocketPath, SANDBOX_NODES, getSandboxPaths } from "./confi
 import { logProgress, runLoggedStep } from "../scripts/lib/log";
 import { buildGoldenImageStore } from "./imageStore";
 import { UserFacingError, runHostCommand } from "../scripts/lib/run";
+import { getErrorMessage } from "../utils/errorMessage";
 import { withFileLock } from "../scripts/lib/fileLock";
 import {
   type ImageRecipe,
@@ -103,16 +104,21 @@ export async function savePorpoiseImage(
 export async function loadImageArchive(file: string): Promise<void> {
   if (!existsSync(file)) throw new UserFacingError(`The image archive ${file} does not exist.`);
   await runLoggedStep(`loaded into ${SANDBOX_NODES.length} nodes`, () =>
-    Promise.all(
-      SANDBOX_NODES.map((node) =>
-        runHostCommand(
-          "ctr",
-          ["-a", getContainerdSocketPath(node.name), "-n", "k8s.io", "images", "import", file],
-          { timeoutMs: 300_000 },
-        ),
-      ),
-    ),
+    Promise.all(SANDBOX_NODES.map(({ name }) => importIntoNode(name, file))),
   );
+}
+
+/**
+ * When an import replaces an image, containerd 1.6 may collect a layer that both images share while it unpacks
+ * the new one. Nothing is left to collect after that, so a second import unpacks the layer again.
+ */
+async function importIntoNode(node: string, file: string): Promise<void> {
+  const args = ["-a", getContainerdSocketPath(node), "-n", "k8s.io", "images", "import", file];
+  const runImport = () => runHostCommand("ctr", args, { timeoutMs: 300_000 });
+  await runImport().catch((error: unknown) => {
+    logProgress(`  repeating the import into ${node}: ${getErrorMessage(error)}`);
+    return runImport();
+  });
 }
 
 /** Adds another name to an image that the nodes already have. */
