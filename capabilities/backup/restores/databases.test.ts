@@ -46,6 +46,18 @@ async function loadAndSwap(): Promise<void> {
   await finishJob({ refused: [] });
 }
 
+test("reports that it waits for the deletion of its previous account", async () => {
+  harness.createRestore("back", { databases: ["shop"] });
+  await harness.reconcileTimes(2);
+  for (const user of users())
+    harness.kube.put({ ...user, metadata: { ...user.metadata, deletionTimestamp: "2026-01-01T00:00:00Z" } });
+  await markUsersReady();
+  expect(harness.describeRestore("back")).toBe(
+    "Preparing: Waiting for the previous MySQLUser back-00000001 to be deleted.",
+  );
+  expect(jobs()).toEqual([]);
+});
+
 test("loads the databases alongside the current ones with a Job that has its own MySQL account", async () => {
   harness.createRestore("back", { databases: ["shop", "orders"], to: { latest: true }, skipGtids: "a:1" });
   await harness.reconcileTimes(2);

@@ -54,8 +54,10 @@ export async function ensureRestoreUser(
     await kube.create({ apiVersion, kind, metadata, spec } as KubeObject);
     return `MySQLUser ${ref.name} to become ready`;
   }
+  if (user.metadata.deletionTimestamp !== undefined)
+    return `the previous MySQLUser ${ref.name} to be deleted`;
   const ready = user.status?.conditions?.find(({ type }) => type === "Ready");
-  if (user.metadata.deletionTimestamp === undefined && ready?.reason === HEALTHY_REASON) return undefined;
+  if (ready?.reason === HEALTHY_REASON) return undefined;
   return `MySQLUser ${ref.name} to become ready${ready ? `: ${ready.message.replace(/\.$/, "")}` : ""}`;
 }
 
