@@ -21,7 +21,7 @@ import {
 } from "../../../kit/backup/backupJob";
 import { LoopbackCluster, LOOPBACK_PORTS } from "../../../kit/process/cluster";
 import { createLoopbackAgentClient } from "../../../kit/process/controllerAgents";
-import { sleep } from "../../../kit/waits";
+import { sleep, waitUntil } from "../../../kit/waits";
 import { validateDatabase } from "../../../../webhooks/mysqldatabase/admission";
 import { validateUser } from "../../../../webhooks/mysqluser/admission";
 import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
@@ -163,5 +163,10 @@ test("a MySQLRestore restores one database and can be reverted", async () => {
   harness.changeRestore("back", { conclude: "revert" });
   await waitForPhase("Reverted");
   expect(await rows()).toBe("4,5");
-  expect(harness.kube.all("MySQLUser")).toEqual([]);
+  // The MySQLUser keeps its finalizer until the account controller has dropped the account.
+  await waitUntil("the restore's MySQLUser to be deleted", async () => {
+    await reconcile();
+    return harness.kube.all("MySQLUser").length === 0;
+  });
+  expect(await member().sql("SELECT user FROM mysql.user WHERE user LIKE 'restore-%'")).toEqual([]);
 });
