@@ -141,6 +141,12 @@ export class SampleStoredArchive {
   async check(): Promise<ArchiveState> {
     this.monotonicMs += 1_800_000;
     await this.maintenance.load(this.access);
+    return this.runRound(0);
+  }
+
+  /** Runs one round this many milliseconds after the previous one. */
+  async runRound(elapsedMs: number): Promise<ArchiveState> {
+    this.monotonicMs += elapsedMs;
     await this.maintenance.update(this.access, this.maintenance.progress);
     return this.maintenance.buildState();
   }

@@ -151,6 +151,18 @@ test("prunes nothing until a backup is older than the keep period", async () => 
   expect(archive.firstStoredSegment).toBe(1);
 });
 
+test("discovers the first backup after ten seconds, and later backups after a minute", async () => {
+  archive.archiveUntil(4);
+  expect((await archive.check()).from).toBeUndefined();
+  archive.backUp(2);
+  expect((await archive.runRound(10_001)).from).toBe(day(2.5));
+  archive.backUp(3);
+  await archive.runRound(10_001);
+  expect(archive.maintenance.baseBackups).toHaveLength(1);
+  await archive.runRound(50_000);
+  expect(archive.maintenance.baseBackups).toHaveLength(2);
+});
+
 test("reports the start of every timeline, even after its segments are pruned", async () => {
   archive.archiveUntil(2);
   archive.archiveUntil(4, { isFork: true });

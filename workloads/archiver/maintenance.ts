@@ -25,6 +25,8 @@ import { getGtidsAfterSegment } from "../repository/archive/startPoint";
 
 /** A check follows a round, which lasts up to an hour. With this interval, checks are at most an hour apart. */
 const CHECK_INTERVAL_MS = 1_800_000;
+/** The first backup opens the recovery window, and listing a folder without backups costs little. */
+const FIRST_BACKUP_POLL_INTERVAL_MS = 10_000;
 
 export interface ArchiveClock {
   now(): Date;
@@ -76,7 +78,10 @@ export class ArchiveMaintenance {
     const nowMs = this.clock.monotonicMs();
     const check =
       nowMs - this.checkedAtMs >= CHECK_INTERVAL_MS ? await this.checkSegments(access) : undefined;
-    if (check || nowMs - this.basesReadAtMs > BACKUP_POLL_INTERVAL_MS) await this.readBases(access);
+    const pollIntervalMs = this.storedBackups?.length
+      ? BACKUP_POLL_INTERVAL_MS
+      : FIRST_BACKUP_POLL_INTERVAL_MS;
+    if (check || nowMs - this.basesReadAtMs > pollIntervalMs) await this.readBases(access);
     const retentionStart = this.getRetentionStart();
     await this.detectForeignBackups(access, retentionStart);
     if (!check?.isComplete) return;
