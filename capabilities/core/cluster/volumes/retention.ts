@@ -5,11 +5,12 @@ import type { KubeClient } from "../../../../lib/kube/port";
 
 export interface VolumeOwningStatefulSet extends KubeObject {
   readonly spec?: { readonly persistentVolumeClaimRetentionPolicy?: { readonly whenDeleted?: string } };
+  readonly status?: { readonly observedGeneration?: number };
 }
 
 /**
  * StatefulSets own their volumes while `spec.deletion.volumes` is "delete", and briefly afterwards. Returns
- * true until Kubernetes has released all `claims`. Deleting the StatefulSets before then would delete the
+ * true until all `claims` are released. Deleting the StatefulSets before then would delete the
  * volumes.
  */
 export async function releaseVolumeOwnership(
@@ -22,9 +23,28 @@ export async function releaseVolumeOwnership(
     (set) => set.spec?.persistentVolumeClaimRetentionPolicy?.whenDeleted === "Delete",
   );
   await Promise.all(owning.map((set) => kube.patch(toObjectRef(set), { spec })));
-  const uids = new Set(sets.map(({ metadata }) => metadata.uid));
   if (owning.length > 0) return true; // Kubernetes may be adding an owner reference right now.
-  return claims.some(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uids.has(uid)));
+  const owned = claims.flatMap((claim) =>
+    sets.filter((set) => isOwnedBy(claim, set)).map((owner) => ({ claim, owner })),
+  );
+  // Kubernetes updates a claim only while its pod is Ready, which a member that has left its group never is.
+  const removable = owned.filter(({ owner }) => isSpecObserved(owner));
+  await Promise.all(removable.map(({ claim, owner }) => removeOwnerReference(kube, claim, owner)));
+  return owned.length > 0;
+}
+
+const isOwnedBy = ({ metadata }: KubeObject, owner: KubeObject): boolean =>
+  metadata.ownerReferences?.some(({ uid }) => uid === owner.metadata.uid) ?? false;
+
+/** Until Kubernetes has seen the new retention policy, it could add a removed owner reference again. */
+const isSpecObserved = ({ metadata, status }: VolumeOwningStatefulSet): boolean =>
+  status?.observedGeneration !== undefined && status.observedGeneration === metadata.generation;
+
+/** A concurrent write to the claim causes a conflict, and the next reconcile retries. */
+async function removeOwnerReference(kube: KubeClient, claim: KubeObject, owner: KubeObject): Promise<void> {
+  const { resourceVersion, ownerReferences = [] } = claim.metadata;
+  const others = ownerReferences.filter(({ uid }) => uid !== owner.metadata.uid);
+  await kube.patch(toObjectRef(claim), { metadata: { resourceVersion, ownerReferences: others } });
 }
 
 /**
