@@ -64,6 +64,17 @@ async function archiveAll() {
   return state;
 }
 
+/**
+ * Inserts two rows and archives them.
+ * @returns the new segments. The first holds the rows, and the agent's write probe may add more.
+ */
+async function archiveRows(label: string) {
+  const known = archive!.segments.length;
+  await insert(label, 2);
+  await archiveAll();
+  return archive!.segments.slice(known);
+}
+
 async function whileStopped(work: (volume: string, copy: string) => Promise<void>): Promise<void> {
   await primary.terminate();
   await work(join(primary.directory, "data"), join(cluster.directory, "volume-copy"));
@@ -142,23 +153,22 @@ test("does not combine the archive with a backup of abandoned transactions that 
 test("reports a lost segment, archives the newest one again, and restores on each side of the hole", async () => {
   await archiveAll();
   await takeTestBackup(cluster, primary, { uid: "44444444" });
-  for (const label of ["before", "within", "after"]) {
-    await insert(label, 2);
-    await archiveAll();
-  }
-  const { segments, folder } = archive!;
-  const [within, after] = [segments.at(-2)!, segments.at(-1)!];
-  await rm(join(folder, within.data));
-  await rm(join(folder, `${formatSegmentNumber(after.number)}.json`));
+  await archiveRows("before");
+  const [within, after] = [await archiveRows("within"), await archiveRows("after")];
+  const { folder } = archive!;
+  for (const { data } of within) await rm(join(folder, data));
+  for (const { number } of after) await rm(join(folder, `${formatSegmentNumber(number)}.json`));
 
   const { gap, to: time } = await archiveAll();
-  expect(gap).toMatchObject({ firstMissing: within.number, number: after.number });
-  expect(archive?.segments.at(-1)?.gtids).toBe(after.gtids);
+  const [firstMissing, { number, gtids }] = [within[0]!.number, after[0]!];
+  expect(gap).toMatchObject({ firstMissing, number });
+  const archivedAgain = archive!.segments.find((segment) => segment.number === number);
+  expect(containsGtidSet(parseGtidSet(archivedAgain?.gtids ?? ""), parseGtidSet(gtids))).toBe(true);
 
   await takeTestBackup(cluster, primary, { uid: "55555555" });
   await insert("newest", 2);
   const state = await archiveAll();
-  expect([state.gap, state.hole?.firstMissing]).toEqual([undefined, within.number]);
+  expect([state.gap, state.hole?.firstMissing]).toEqual([undefined, firstMissing]);
   expect(await restore({ latest: true })).toMatchObject({ before: 2, within: 2, after: 2, newest: 2 });
   const earlier = await restore({ time });
   expect(earlier).toMatchObject({ before: 2 });
