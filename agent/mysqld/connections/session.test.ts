@@ -1,7 +1,9 @@
 import { access } from "node:fs/promises";
 import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import { createServer } from "mysql2";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { getConnectionSocket } from "../../../lib/mysqlProtocol/mysql2Client";
 import { createTemporaryDirectory } from "../../../test/kit/temporaryDirectory";
 import { MysqlSession, QueryTimeoutError } from "./session";
 
@@ -42,7 +44,7 @@ async function startFakeServer(socketPath: string): Promise<{ readonly closedCon
   return { closedConnections };
 }
 
-test("keeps the new connection when the close event of an abandoned one arrives late", async () => {
+async function createSession() {
   const directory = createTemporaryDirectory();
   const socketPath = join(directory, "s.sock");
   const { closedConnections } = await startFakeServer(socketPath);
@@ -54,10 +56,25 @@ test("keeps the new connection when the close event of an abandoned one arrives 
     kill: (id) => void killed.push(id),
   });
   onTestFinished(() => session.drop(new Error("done")));
+  return { session, closedConnections, killed };
+}
+
+test("keeps the new connection when the close event of an abandoned one arrives late", async () => {
+  const { session, closedConnections, killed } = await createSession();
   await expect(session.query("HANG", 20)).rejects.toThrow(QueryTimeoutError);
   expect(await session.row("ID")).toMatchObject({ insertId: 2 });
   await expect.poll(() => closedConnections, WAIT_OPTIONS).toEqual([1]);
   for (let n = 0; n < 3; n += 1) expect(await session.row("ID")).toMatchObject({ insertId: 2 });
   session.abort(new Error("superseded"));
   await expect.poll(() => killed, WAIT_OPTIONS).toEqual([1, 2]);
+});
+
+test("reconnects after a network error that mysql2 reports only to the running statement", async () => {
+  const { session } = await createSession();
+  const { connection } = await session.open();
+  const running = session.query("HANG");
+  await setImmediate();
+  getConnectionSocket(connection).destroy(new Error("write EPIPE"));
+  await expect(running).rejects.toThrow("write EPIPE");
+  expect(await session.row("ID")).toMatchObject({ insertId: 2 });
 });

@@ -37,6 +37,8 @@ interface OpenConnection {
    * settles the queries of a destroyed connection.
    */
   readonly pendingQueries: PendingQueries;
+  /** Rejects the pending queries, and makes the next query reconnect. */
+  readonly onClosed: (error: Error) => void;
 }
 
 export class MysqlSession {
@@ -75,7 +77,10 @@ export class MysqlSession {
     const sql = statements.join(";\n");
     const open = await this.open();
     const response = open.connection.query(sql);
-    response.catch(() => undefined); // Nothing awaits this promise once the connection has broken.
+    // If a statement is running, mysql2 reports a network error to it alone, and the connection emits no event.
+    response.catch((error: unknown) => {
+      if (isFatalError(error)) open.onClosed(error);
+    });
     const timer =
       limitMs === undefined
         ? undefined
@@ -184,8 +189,13 @@ export class MysqlSession {
     };
     connection.on("error", (error) => onClosed(error instanceof Error ? error : new Error(String(error))));
     connection.on("end", () => onClosed(new Error("mysqld closed the connection")));
-    return { connection, id: connection.threadId, pendingQueries };
+    return { connection, id: connection.threadId, pendingQueries, onClosed };
   }
+}
+
+/** Whether mysql2 has closed the connection because of this error. */
+function isFatalError(error: unknown): error is Error {
+  return error instanceof Error && "fatal" in error && error.fatal === true;
 }
 
 function extractRows(result: unknown): readonly SqlRow[] {
