@@ -3,8 +3,8 @@
  * (docs/adr/0009). With frozen replicas the primary steps down within seconds, so the cluster has no waiting
  * commits and accepts no writes.
  */
+import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, test } from "vitest";
-import { readProcessUsage } from "../../../kit/cluster/usage";
 import { createExporterAccount, startMetricsPod } from "../../../kit/monitoring/processes";
 import { AlertTestHarness } from "../../../kit/monitoring/alertHarness";
 import { LoopbackCluster, connectAsApplication, type LoopbackInstance } from "../../../kit/process/cluster";
@@ -15,8 +15,8 @@ const SLOW_MS = 240_000;
 const SETUP_MS = 600_000;
 /** Must be shorter than the ten seconds without progress after which the primary steps down. */
 const FREEZE_INTERVAL_MS = 4_000;
-/** Long enough to receive a few megabytes. */
-const CPU_SLICE_MS = 30;
+/** What the replica receives between two freezes. CPU time would not do, because any thread may use it. */
+const BYTES_PER_SLICE = 4 * 2 ** 20;
 
 let cluster: LoopbackCluster;
 let harness: AlertTestHarness;
@@ -49,12 +49,15 @@ async function thaw(): Promise<void> {
   for (const pid of pids) process.kill(pid, "SIGCONT");
 }
 
-/** Gives one replica occasional slices of CPU time, as on an overloaded machine. */
+const readWrittenBytes = (pid: number): number =>
+  Number(/^wchar: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, "utf8"))?.[1]);
+
+/** Lets one replica write a little of its relay log now and then, as on an overloaded machine. */
 async function starve(): Promise<void> {
   for (let [pid] = frozen; pid !== undefined; [pid] = frozen) {
-    const { cpuMs } = readProcessUsage(pid);
+    const target = readWrittenBytes(pid) + BYTES_PER_SLICE;
     process.kill(pid, "SIGCONT");
-    while (readProcessUsage(pid).cpuMs < cpuMs + CPU_SLICE_MS) await sleep(1);
+    while (frozen.includes(pid) && readWrittenBytes(pid) < target) await sleep(1);
     if (frozen.includes(pid)) process.kill(pid, "SIGSTOP");
     await sleep(FREEZE_INTERVAL_MS);
   }
@@ -86,7 +89,9 @@ test("PorpoiseCommitsWait fires while replicas receive a large commit slowly", a
     limitMs: SLOW_MS,
   });
   // The commit succeeds because it was not treated as a stall.
-  await load;
+  await load.catch(async (cause: unknown) => {
+    throw new Error(["the commit failed", ...(await cluster.logTails(100))].join("\n"), { cause });
+  });
   client.destroy();
 });
 
