@@ -9,7 +9,7 @@ import { findLongestWriteGap, type WriteLogEntry } from "../../../kit/clients/ou
 import { startLoopbackTarget } from "../../../kit/applications/loopback";
 import { APPLICATION_FAULTS, type ApplicationTestCluster } from "../../../kit/applications/target";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
-import { sleep } from "../../../kit/waits";
+import { sleep, waitUntil } from "../../../kit/waits";
 import { DriverSuite, SELECT_DRIVER_ROWS, CREATE_DRIVER_TABLES } from "../../../kit/clients/drivers";
 
 /** The host name in the Secrets under test. */
@@ -71,8 +71,12 @@ test.each(APPLICATION_FAULTS)("every driver resumes writing after the fault: %s"
   await undo();
   await target.waitUntilHealthy();
   await sleep(SETTLE_MS);
+  const settledAt = Date.now();
   for (const { name, lines, exitError } of drivers.writers) {
     expect(exitError).toBeUndefined();
+    // A stall can be measured only once it has ended.
+    const hasResumed = () => lines.some(({ at, n = 0 }) => n > 0 && at > settledAt);
+    await waitUntil(`${name} writes again`, hasResumed, MAX_STALL_MS);
     const entries = lines.map(({ at, n = 0 }): WriteLogEntry => ({
       writer: 0,
       seq: n,
