@@ -160,7 +160,7 @@ test("reports a lost segment, archives the newest one again, and restores on eac
   for (const { number } of after) await rm(join(folder, `${formatSegmentNumber(number)}.json`));
 
   const { gap, to: time } = await archiveAll();
-  const [firstMissing, { number, gtids }] = [within[0]!.number, after[0]!];
+  const [firstMissing, { number, gtids }] = [within[0].number, after[0]];
   expect(gap).toMatchObject({ firstMissing, number });
   const archivedAgain = archive!.segments.find((segment) => segment.number === number);
   expect(containsGtidSet(parseGtidSet(archivedAgain?.gtids ?? ""), parseGtidSet(gtids))).toBe(true);
