@@ -8,9 +8,6 @@ import { NO_DATA_LOSS, runFaultUnderWrites, checkDataIntegrity } from "../../../
 import type { LoopbackInstance } from "../../../kit/process/instance";
 import { findReplica, initialiseForWriters, startRelaxedCluster } from "../../../kit/loopback/steps";
 
-/** The replica initialises a data directory, starts mysqld, clones the primary and starts mysqld again. */
-const CLONE_TIMEOUT_MS = 180_000;
-
 let cluster: LoopbackCluster;
 afterEach(() => cluster.close());
 
@@ -35,7 +32,7 @@ test("a replica with an emptied data directory is cloned and rejoins without dat
     await empty(replica);
     await replica.start();
     const isCloneEvent = (event: string): boolean => event.startsWith(`Cloned: ${replica.name}`);
-    await waitUntil("the clone", async () => (await cluster.events()).some(isCloneEvent), CLONE_TIMEOUT_MS);
+    await waitUntil("the clone", async () => (await cluster.events()).some(isCloneEvent));
   });
   const same = await cluster.waitForPrimary();
   expect([same.name, (await replica.status()).memberId]).toEqual([primary.name, memberId]);
