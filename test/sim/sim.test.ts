@@ -44,6 +44,10 @@ test("I10: a wiped member does not relay the tail of a suspended leader that has
   expect(runFaultSchedule(18_579).failure).toBeUndefined();
 });
 
+test.each([43_057, 47_236])("I12: a replaced leader that is suspended removes no voter (seed %i)", (seed) => {
+  expect(runFaultSchedule(seed).failure).toBeUndefined();
+});
+
 test("the invariants and liveness hold over the harder schedules above the recorded seeds", () => {
   expect(expectSchedulesToPass(LAST_RECORDED_SEED + 1, HARDER_SCHEDULES).terms).toBeGreaterThan(
     HARDER_SCHEDULES * 2,

@@ -33,6 +33,7 @@ import {
   type IntendedMember,
 } from "./index";
 import { buildMarkerGtid } from "./logComparison";
+import { reconcileMembership } from "./membership";
 
 const d = "x-3.d";
 const w = "w-0.w";
@@ -248,6 +249,15 @@ describe("removing a voter", () => {
   );
   const on = (from: string, more: Partial<HeartbeatReply> = {}) =>
     sampleHeartbeatReply(from, { configVersion: 2, ...more });
+
+  test.each([
+    ["keeps the voter once its lease has expired", 0, 1],
+    ["removes the voter while its lease is valid", 1, 2],
+  ])("I12: the leader %s", (_, remainingMs, version) => {
+    const role = { ...asLeader(state), leaseUntil: SAMPLE_NOW_MS + remainingMs };
+    const [next] = reconcileMembership({ ...state, role }, RAFT_STEP_INPUT);
+    expect(next.durable.config?.version).toBe(version);
+  });
 
   test("the voter leaves and stops acknowledging, a marker reaches the others, and only then is k lowered", () => {
     const [removed, first] = applyEvents(state, sampleHeartbeatReply(MEMBER_B));

@@ -70,11 +70,17 @@ const RECONFIGURABLE_PHASES: ReadonlySet<LeaderRole["phase"]> = new Set([
   "open",
 ]);
 
+/**
+ * Changes pause after a failed action, and while the lease of an open leader has expired. Such a leader may have
+ * been replaced, so its view of the voters may be out of date (I12).
+ */
+const isPaused = ({ pausedUntil = -Infinity, phase, leaseUntil }: LeaderRole, now: number): boolean =>
+  pausedUntil > now || (phase === "open" && leaseUntil <= now);
+
 function proceed(state: RaftState, input: RaftStepInput): RaftStepResult {
   const { role, durable } = state;
   if (role.role !== "leader" || durable.config === undefined) return withoutActions(state);
-  const isPaused = (role.pausedUntil ?? -Infinity) > input.now;
-  if (role.requiredAcks === undefined || isPaused || !isConfigPersistedByQuorum(state))
+  if (role.requiredAcks === undefined || isPaused(role, input.now) || !isConfigPersistedByQuorum(state))
     return withoutActions(state);
   const { config } = durable;
   // I7: no further voter change may start while the lease depends on a removed voter. Its promise will
