@@ -35,8 +35,8 @@ export function packBundlesForConfigMaps(
 ): PackedBundles {
   const list = Object.entries(files).map(([file, content]) => [file, content.length]);
   const plain = Buffer.concat([Buffer.from(`${JSON.stringify(list)}\n`), ...Object.values(files)]);
-  // This is 10% smaller than gzip. The highest quality would save another 10% but take half a minute.
-  const params = { [constants.BROTLI_PARAM_QUALITY]: 9, [constants.BROTLI_PARAM_LGWIN]: 24 };
+  // Quality 10 is 10% smaller than 9, and keeps the npm package under 3 MB. Quality 11 takes half a minute.
+  const params = { [constants.BROTLI_PARAM_QUALITY]: 10, [constants.BROTLI_PARAM_LGWIN]: 24 };
   const compressed = brotliCompressSync(plain, { params });
   const pieces = Math.ceil(compressed.length / chunkBytes);
   // The chunks are reassembled in the order of their names, so their numbers must have one digit.
