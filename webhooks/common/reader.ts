@@ -3,6 +3,7 @@
  * time is `undefined` and never causes a rejection (architecture.md, The API), because the controller runs
  * the rules again. The exception is the Namespace, because only admission applies the production policy.
  */
+import { setTimeout as sleep } from "node:timers/promises";
 import type { KubernetesMetadata } from "../../api/kinds/metadata";
 import type { ApprovalKeyProvider } from "../../api/wire/signedApprovals";
 import { getErrorMessage } from "../../utils/errorMessage";
@@ -79,6 +80,19 @@ export interface AdmissionDataSource extends Approver {
 export const ADMISSION_READ_TIMEOUT_MS = 2_000;
 /** A Namespace that cannot be read can cause a rejection, so this read gets most of the available time. */
 const NAMESPACE_READ_TIMEOUT_MS = 8_000;
+const NAMESPACE_RETRY_DELAYS_MS = [100, 300, 900];
+
+/** Retries a failed read, so that a single API error does not reject a cluster in a namespace without a policy. */
+async function lookUpNamespace(source: AdmissionDataSource, name: string, retries = 0): Promise<unknown> {
+  try {
+    return (await source.get("Namespace", undefined, name)) ?? { metadata: { name } };
+  } catch (error) {
+    const delayMs = NAMESPACE_RETRY_DELAYS_MS[retries];
+    if (delayMs === undefined) return { failure: getErrorMessage(error) };
+    await sleep(delayMs);
+    return lookUpNamespace(source, name, retries + 1);
+  }
+}
 
 /** Creates a reader for one request. Reads that are unfinished `timeoutMs` later return undefined. */
 export function createReaderWithDeadline(
@@ -102,14 +116,12 @@ export function createReaderWithDeadline(
       clearTimeout(timer);
     }
   };
-  const lookUpNamespace = (name: string): Promise<unknown> =>
-    source.get("Namespace", undefined, name).then(
-      (namespace) => namespace ?? { metadata: { name } },
-      (error: unknown) => ({ failure: getErrorMessage(error) }),
-    );
   return {
     readNamespace: async (name) =>
-      (await readBeforeDeadline<NamespaceLookup>(() => lookUpNamespace(name), NAMESPACE_READ_TIMEOUT_MS)) ?? {
+      (await readBeforeDeadline<NamespaceLookup>(
+        () => lookUpNamespace(source, name),
+        NAMESPACE_READ_TIMEOUT_MS,
+      )) ?? {
         failure: "the API server did not respond in time",
       },
     get: (kind, namespace, name) => readBeforeDeadline(() => source.get(kind, namespace, name)),

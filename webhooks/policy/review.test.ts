@@ -168,6 +168,19 @@ describe("a namespace that cannot be read", () => {
     expect(await reviewClusterPolicy(grown, plaintext, forbidden)).toMatchObject([{ severity: "advice" }]);
   });
 
+  test.each([
+    [3, []],
+    [4, ["error tls"]],
+  ])("is read four times if the first %i reads fail", async (failures, problems) => {
+    let reads = 0;
+    const reader = createReader(async (name) => {
+      if (++reads <= failures) throw new Error("etcdserver: leader changed");
+      return { metadata: { name } };
+    });
+    expect(await review(plaintext, undefined, reader)).toEqual(problems);
+    expect(reads).toBe(4);
+  });
+
   test("is waited for longer than other objects, but not indefinitely", async () => {
     vi.useFakeTimers();
     const slow = createReader(
