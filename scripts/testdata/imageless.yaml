@@ -1,7 +1,7 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: porpoise-module-7b0ca9a8cb8547ec
+  name: porpoise-module-6968c6aa489f24bd
   namespace: pepr-system
   labels:
     app.kubernetes.io/managed-by: porpoise
@@ -9,12 +9,12 @@ metadata:
     app.kubernetes.io/part-of: porpoise
 immutable: true
 binaryData:
-  module-0: HxcAAMQp5wnGLcykBXJ9ccJLCZaWZd9T2QA=
+  module-0: jwuAW1sibW9kdWxlLmpzIiw2XV0KbW9kdWxlAw==
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: porpoise-agent-6615d4e1508159c2
+  name: porpoise-agent-293d0998a89640d3
   namespace: pepr-system
   labels:
     app.kubernetes.io/managed-by: porpoise
@@ -22,7 +22,7 @@ metadata:
     app.kubernetes.io/part-of: porpoise
 immutable: true
 binaryData:
-  agent-0: HxUAAMQp5wnGLcuoBXJ9bbJLPZyWr/ueygY=
+  agent-0: jwqAW1siYWdlbnQuanMiLDVdXQphZ2VudAM=
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -177,9 +177,9 @@ spec:
           projected:
             sources:
               - configMap:
-                  name: porpoise-module-7b0ca9a8cb8547ec
+                  name: porpoise-module-6968c6aa489f24bd
               - configMap:
-                  name: porpoise-agent-6615d4e1508159c2
+                  name: porpoise-agent-293d0998a89640d3
               - configMap:
                   name: porpoise-backup-9779a1b8258f0b3d
       priorityClassName: system-cluster-critical
@@ -232,8 +232,8 @@ spec:
               }
             - /porpoise-packages
             - /porpoise-bin
-            - module:7b0ca9a8cb8547ec4a851a30407839f097d402349b81d2cc9feed47c21503b49
-            - agent:6615d4e1508159c2b05936e9c63701d58a411f0a5063a32ecd603174e06c6a87
+            - module:6968c6aa489f24bdce1d61ec42a614e6578fec19296767fed5b59461d9f0e9ad
+            - agent:293d0998a89640d364ee888d08fab89f7dbf4cf3c1b8b4ed1acc38cad0d702f8
           resources:
             requests:
               cpu: 50m
@@ -389,7 +389,7 @@ spec:
           projected:
             sources:
               - configMap:
-                  name: porpoise-module-7b0ca9a8cb8547ec
+                  name: porpoise-module-6968c6aa489f24bd
       nodeSelector:
         kubernetes.io/os: linux
       tolerations:
@@ -458,7 +458,7 @@ spec:
               }
             - /porpoise-packages
             - /porpoise-bin
-            - module:7b0ca9a8cb8547ec4a851a30407839f097d402349b81d2cc9feed47c21503b49
+            - module:6968c6aa489f24bdce1d61ec42a614e6578fec19296767fed5b59461d9f0e9ad
           resources:
             requests:
               cpu: 50m
