@@ -14,7 +14,7 @@ import { startAgent } from "./assembly/startup";
 import { writeClientOptions } from "./assembly/clientOptions";
 import { mayStoredObjectsReadInsertIds } from "./routing/drain/insertIds";
 import { ReplicaDrain } from "./routing/drain/replicaDrain";
-import { createExecutedGtidsReader } from "./routing/drain/successorWait";
+import { createExecutedGtidsReader, hasAppliedCommits } from "./routing/drain/successorWait";
 import { SwitchoverDrain } from "./routing/drain/switchoverDrain";
 import { getPeerHost, readAgentEnv, type AgentEnv } from "./runtime/env";
 import { findInstanceFence, stopMysqldWhenFenced } from "./assembly/fence/fence";
@@ -369,13 +369,14 @@ function assembleAgent(parts: MainDependencies): AgentApiDependencies & { readon
     acknowledgementWaits: () => mysql.snapshot().acknowledgementWaits,
     certificateExpiresAt: () => mysql.snapshot().certificateExpiresAt,
   });
+  const terminationPorts = createTerminationPorts(parts);
   const topology: ReplicationTopology = parts.createTopology({
     instance,
     store,
     peers,
     topologyPublisher,
     clientDrain,
-    ...createTerminationPorts(parts),
+    ...terminationPorts,
     metricsRecorder: metrics.metricsRecorder,
     intent: () => intents.current(),
     clock: systemClock,
@@ -393,6 +394,7 @@ function assembleAgent(parts: MainDependencies): AgentApiDependencies & { readon
   const onIntent = (intent: ClusterIntent): void => applyIntent(intent, topology, parts);
   const switchoverCheck = createSwitchoverCheck({
     findLongTransactions: () => mysql.findLongTransactions(),
+    hasAppliedCommits: (replica) => hasAppliedCommits(replica, terminationPorts.gtidsReader, now),
     now,
   });
   const others = createAdminHandlers({ ...parts, topology, switchoverCheck });

@@ -161,7 +161,7 @@ async function switchOverIfPrimary({
   const target = topology.selectSwitchoverTarget();
   if ("reason" in target)
     return { status: 409, reason: `upgrading the primary's agent requires a switchover: ${target.reason}` };
-  const verdict = await switchoverCheck({ spare: true });
+  const verdict = await switchoverCheck({ spare: true }, target);
   if ("accepted" in verdict)
     return { status: 409, reason: `upgrading the primary's agent requires a switchover: ${verdict.reason}` };
   topology.startSwitchover({ to: target.to, reason: "agent upgrade" });

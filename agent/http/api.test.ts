@@ -5,7 +5,7 @@ import type { MemberSummary } from "../topology/member";
 import type { SwitchoverTargetResult, ReplicationTopology } from "../topology/topology";
 import { createAgentApi, createHealthEndpoints, type AgentApiDependencies } from "./api";
 import type { AgentMetrics } from "./metrics";
-import type { SwitchoverCheckResult } from "./switchoverCheck";
+import { createSwitchoverCheck } from "./switchoverCheck";
 
 const stubDependencies = (topology: Partial<ReplicationTopology>, more: object = {}): AgentApiDependencies =>
   ({ topology, ...more }) as unknown as AgentApiDependencies;
@@ -13,24 +13,25 @@ const stubDependencies = (topology: Partial<ReplicationTopology>, more: object =
 describe("switchover request", () => {
   const wanted = { to: "x-1", reason: "asked for" };
   /** `targets` lists the results of the topology's successive checks of x-1. */
-  async function requestSwitchover(targets: SwitchoverTargetResult[], verdict: SwitchoverCheckResult = {}) {
+  async function requestSwitchover(targets: SwitchoverTargetResult[], work?: string) {
     const ordered: unknown[] = [];
     const topology: Partial<ReplicationTopology> = {
       selectSwitchoverTarget: () => targets.shift() ?? { reason: "not expected" },
       startSwitchover: (order) => void ordered.push(order),
       member: () => ({ epoch: 7 }) as MemberSummary,
     };
-    const api = createAgentApi(
-      stubDependencies(topology, { switchoverCheck: () => Promise.resolve(verdict) }),
-    );
+    const switchoverCheck = createSwitchoverCheck({
+      findLongTransactions: async () => (work ? { description: work, isCommitting: false } : undefined),
+      hasAppliedCommits: async () => true,
+      now: () => 0,
+    });
+    const api = createAgentApi(stubDependencies(topology, { switchoverCheck }));
     return { answer: await api.switchover(wanted), ordered };
   }
   const fit = { to: "x-1" };
 
   test("returns the ending term and the interrupted work", async () => {
-    const { answer, ordered } = await requestSwitchover([fit, fit], {
-      interruptedWork: "a long transaction",
-    });
+    const { answer, ordered } = await requestSwitchover([fit, fit], "a long transaction");
     expect(answer).toEqual({ accepted: true, term: 7, loses: "a long transaction" });
     expect(ordered).toEqual([{ to: "x-1", reason: "asked for; interrupted: a long transaction" }]);
   });

@@ -123,9 +123,10 @@ export function createAgentApi(dependencies: AgentApiDependencies): AgentApi {
     async switchover(body) {
       const request = parseWireMessage(SWITCHOVER_REQUEST_SCHEMA, body);
       if (typeof request === "string") return request;
-      const first = topology.selectSwitchoverTarget(request.to);
-      if ("reason" in first) return { accepted: false, reason: first.reason };
-      const verdict = await dependencies.switchoverCheck(request);
+      const verdict = await dependencies.switchoverCheck(
+        request,
+        topology.selectSwitchoverTarget(request.to),
+      );
       if ("accepted" in verdict) return verdict;
       const target = topology.selectSwitchoverTarget(request.to); // The state may have changed during the check.
       if ("reason" in target) return { accepted: false, reason: target.reason };

@@ -1,15 +1,19 @@
 import { expect, test } from "vitest";
 import { createSwitchoverCheck } from "./switchoverCheck";
 
-function createCheck(work: { description: string | undefined; isCommitting?: boolean }) {
+const TARGET = { to: "shop-1" };
+const LAGGING = { reason: "shop-1 has 9.0 s of replication lag" };
+
+function createCheck(work: { description: string | undefined; isCommitting?: boolean; isApplied?: boolean }) {
   let at = 0;
   const { isCommitting = false } = work;
+  const hasAppliedCommits = async () => work.isApplied ?? true;
   const findLongTransactions = async () =>
     work.description === undefined ? undefined : { description: work.description, isCommitting };
-  const transferCheck = createSwitchoverCheck({ findLongTransactions, now: () => at, maxDelayMs: 60_000 });
-  return (seconds: number, spare = true) => {
+  const transferCheck = createSwitchoverCheck({ findLongTransactions, hasAppliedCommits, now: () => at });
+  return (seconds: number, spare = true, target = TARGET) => {
     at = seconds * 1_000;
-    return transferCheck({ spare });
+    return transferCheck({ spare }, target);
   };
 }
 
@@ -52,7 +56,12 @@ test("does not postpone a request without spare, such as one from an older contr
 
 test("allows a switchover if mysqld does not respond", async () => {
   const findLongTransactions = () => Promise.reject(new Error("no answer"));
-  expect(await createSwitchoverCheck({ findLongTransactions, now: () => 0 })({ spare: true })).toEqual({});
+  const check = createSwitchoverCheck({
+    findLongTransactions,
+    hasAppliedCommits: findLongTransactions,
+    now: () => 0,
+  });
+  expect(await check({ spare: true }, TARGET)).toEqual({});
 });
 
 test("postpones a switchover indefinitely while a large commit is being sent to the replicas", async () => {
@@ -60,4 +69,38 @@ test("postpones a switchover indefinitely while a large commit is being sent to 
   const reason = "a large commit is still being sent to the replicas: the work of an hour";
   for (const second of [0, 50, 100, 150])
     expect(await checkAt(second)).toEqual({ accepted: false, reason, waits: true });
+});
+
+test.each([false, true])(
+  "waits until the target has applied the work (seen committing: %s)",
+  async (isCommitting) => {
+    const work = { description: "an UPDATE", isCommitting, isApplied: false };
+    const checkAt = createCheck(work);
+    await checkAt(0);
+    await checkAt(50);
+    work.description = undefined;
+    expect(await checkAt(51)).toEqual({
+      accepted: false,
+      waits: true,
+      reason: "the switchover is postponed for up to 59 s to let shop-1 apply the work that has finished",
+    });
+    expect(await checkAt(80, true, LAGGING)).toEqual({
+      accepted: false,
+      waits: true,
+      reason: `the switchover is postponed for up to 30 s to let a replica catch up: ${LAGGING.reason}`,
+    });
+    work.isApplied = true;
+    expect(await checkAt(100)).toEqual({});
+  },
+);
+
+test("refuses a target that still lags a minute after the work has finished", async () => {
+  const checkAt = createCheck({ description: "an UPDATE" });
+  await checkAt(0);
+  expect(await checkAt(60, true, LAGGING)).toEqual({ accepted: false, ...LAGGING });
+});
+
+test("refuses a lagging target immediately unless the switchover was postponed", async () => {
+  const checkAt = createCheck({ description: "an UPDATE" });
+  expect(await checkAt(0, true, LAGGING)).toEqual({ accepted: false, ...LAGGING });
 });

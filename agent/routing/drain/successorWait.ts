@@ -1,5 +1,5 @@
 /**
- * Waits until a replica could take over from a terminating primary without blocking writes for long.
+ * Waits until a replica could take over from the primary without blocking writes for long.
  *
  * Reported lag is not enough, because a replica that has just begun a long transaction shows almost none.
  * The primary therefore notes what it has executed, and measures how long a replica takes to execute the
@@ -15,6 +15,8 @@ import { sleep } from "../../runtime/sleep";
 const FIRST_POLL_MS = 100;
 const BACKLOG_POLL_MS = 500;
 const PREFERRED_WAIT_MS = 600;
+/** A replica without a backlog reports a commit within this time. */
+const REPORT_DELAY_MS = 1_000;
 const QUERY_TIMEOUT_MS = 2_000;
 
 /** A voter that has data. */
@@ -43,6 +45,18 @@ export function createExecutedGtidsReader(
     },
     readPeer: async (instance) => (await fetchStatus(instance)).executed ?? "",
   };
+}
+
+/** Checks that a replica has no backlog. @throws if it or the local mysqld does not respond */
+export async function hasAppliedCommits(
+  instance: string,
+  gtidsReader: ExecutedGtidsReader,
+  now: () => number,
+): Promise<boolean> {
+  const gtids = parseGtidSet(await gtidsReader.readLocal());
+  for (const until = now() + REPORT_DELAY_MS; now() < until; await sleep(FIRST_POLL_MS))
+    if (containsGtidSet(parseGtidSet(await gtidsReader.readPeer(instance)), gtids)) return true;
+  return false;
 }
 
 export interface SuccessorWaitDependencies {
