@@ -1,4 +1,5 @@
 /** `make test-model-sandbox`: runs the model's commands against real pods. */
+import { inspect } from "node:util";
 import fc from "fast-check";
 import { startCsiDriver } from "../../../../sandbox/csi";
 import { ensureInstalledInSandbox } from "../../../kit/cluster/install";
@@ -51,11 +52,14 @@ async function main(): Promise<void> {
   const runLane = async () => {
     while (totals.steps < wantedSteps) {
       const seed = nextSeed++;
-      const { administrator, violation } = await runSeed(
-        buildForm(seed),
-        seed,
-        process.env["SHRINK"] === "1",
+      const outcome = await runSeed(buildForm(seed), seed, process.env["SHRINK"] === "1").catch(
+        (error: unknown) => print(`seed ${seed} FAILED: ${inspect(error, { depth: 5 })}`),
       );
+      if (outcome === undefined) {
+        totals.failed++;
+        return;
+      }
+      const { administrator, violation } = outcome;
       totals.disruptions += administrator.checker.disruptionCount;
       for (const crash of administrator.checker.crashes) print(`seed ${seed}: ${crash}`);
       totals[violation ? "failed" : "passed"]++;
