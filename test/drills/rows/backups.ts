@@ -19,14 +19,24 @@ const EVERY_MINUTE = "* * * * *";
 const TWO_RUNS_MS = 120_000;
 const ARCHIVE_LAG_LIMIT_MS = 300_000;
 
-async function applySchedule(drill: DrillContext, name: string, spec: object): Promise<void> {
+async function applySchedule(
+  drill: DrillContext,
+  name: string,
+  spec: object,
+  until = "condition=Ready",
+): Promise<void> {
   await drill.apply(buildResource("MySQLBackupSchedule", { name }, spec));
-  await runWaitingKubectl(drill.namespace, "wait", `mysqlbackupschedule/${name}`, "--for=condition=Ready");
+  await runWaitingKubectl(drill.namespace, "wait", `mysqlbackupschedule/${name}`, `--for=${until}`);
 }
 
 /** Its backups wait for a store that the cluster does not have, so they neither fail nor succeed. */
 const applyBlockedSchedule = (drill: DrillContext): Promise<void> =>
-  applySchedule(drill, "often", { schedule: EVERY_MINUTE, template: { store: "missing" } });
+  applySchedule(
+    drill,
+    "often",
+    { schedule: EVERY_MINUTE, template: { store: "missing" } },
+    'jsonpath={.status.conditions[?(@.type=="Ready")].reason}=NoStore',
+  );
 
 const deleteSchedule = (drill: DrillContext) => drill.kubectl("delete", "mysqlbackupschedule", "often");
 
