@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { POD_NODEJS_BINARY } from "../../scripts/images/node";
 import {
   countTestResults,
+  listCommandFailures,
   listTestFailures,
   listSkippedTests,
   type TestStepOutcome,
@@ -28,7 +29,7 @@ const END_TO_END: ReadonlySet<string> = new Set(["e2e", "e2e-long", "changes"]);
 
 export const getToolPath = (name: string): string => join(CHECKOUT_ROOT, "node_modules", ".bin", name);
 
-/** Defines a step that passes if the command exits with 0. */
+/** Defines a step that passes if the command exits with 0. The summary repeats the end of buffered output. */
 export function defineCommandStep(
   name: string,
   timeoutMinutes: number,
@@ -38,8 +39,15 @@ export function defineCommandStep(
     name,
     timeoutMinutes,
     run: async (limitMinutes, print) => {
-      const code = await runWithTimeLimit(commandLine, limitMinutes, print);
-      return code === 0 ? { passed: 1, failed: 0 } : { passed: 0, failed: 1 };
+      let output = "";
+      const code = await runWithTimeLimit(
+        commandLine,
+        limitMinutes,
+        print && ((text) => print((output = text))),
+      );
+      return code === 0
+        ? { passed: 1, failed: 0 }
+        : { passed: 0, failed: 1, failures: listCommandFailures(name, output) };
     },
   };
 }

@@ -101,6 +101,12 @@ export function listTestFailures(report: VitestReport | undefined): readonly str
   });
 }
 
+/** A command usually prints why it failed last. Returns nothing if the command's output was not captured. */
+export function listCommandFailures(name: string, output: string): readonly string[] {
+  const lastLines = output.trimEnd().split("\n").slice(-MAX_FAILURE_LINES).join("\n");
+  return lastLines === "" ? [] : [`${name}\n${formatExcerpt(lastLines)}`];
+}
+
 const formatExcerpt = (text: string): string =>
   text
     .split("\n")
