@@ -13,6 +13,7 @@ import { endClonesBlockingApplier } from "../../mysqld/storage/blockingClones";
 import { readCloneSample, updateCloneProgress } from "../../mysqld/storage/cloneProgress";
 import { closeMysqldToClients, filterClientSessions, isSessionNotKilled } from "../../mysqld/clients/gate";
 import type { ManagedMysqldOptions } from "../../mysqld/options";
+import { PERSISTENT_SESSIONS_BY_ROLE } from "../../mysqld/connections/ownConnections";
 import { killMysqlConnection, type MysqlSession } from "../../mysqld/connections/session";
 import type { MysqldSnapshot } from "../../mysqld/snapshot";
 import {
@@ -271,6 +272,7 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
   }
 
   async leave(): Promise<void> {
+    await this.openSessionsBeforeClosing(["group"]);
     await this.close();
     try {
       await this.server.session("group").query(STOP_GROUP_SQL, STOP_TIMEOUT_MS);
@@ -346,6 +348,7 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
   }
 
   async reopen(writerSettings?: MultiPrimarySettings): Promise<void> {
+    await this.openSessionsBeforeClosing(["open"]);
     await closeMysqldToClients(this.server, "fence", this.server.limits.readOnlyTimeoutMs);
     const statements = this.site.blocksWrites ? [] : [buildSetReadOnlySql(this.server.openedReadOnly)];
     await this.admitClients(writerSettings, statements);
@@ -425,7 +428,16 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
     for (const { id } of clients) if (this.epoch === undefined) await killMysqlConnection(run, id);
   }
 
+  /**
+   * A login just after clients were disconnected can be reset or hang (mysql.md, Offline mode). A session that
+   * fails to open here is opened on first use.
+   */
+  private async openSessionsBeforeClosing(purposes: readonly string[]): Promise<void> {
+    await this.server.openSessions(purposes).catch(() => undefined);
+  }
+
   async pauseClients(): Promise<void> {
+    await this.openSessionsBeforeClosing([...PERSISTENT_SESSIONS_BY_ROLE.replica, "group"]);
     await drainPrimary({ server: this.server, throwIfSuperseded: () => undefined });
   }
 

@@ -1,9 +1,10 @@
 /** Tests `topology: group` with three real members. `MYSQL=8.4` selects that series. */
 import { join } from "node:path";
 import { expect } from "vitest";
+import { SESSION_IDLE_TIMEOUT_MS } from "../../../../agent/mysqld/connections/ownConnections";
 import { LOOPBACK_PORTS, type LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { prepareMysqlPackage } from "../../../kit/process/mysqlPackage";
-import { waitUntil } from "../../../kit/waits";
+import { sleep, waitUntil } from "../../../kit/waits";
 import { GROUP_TEST_CONFIG, startGroupCluster, testInNamespace } from "../../../kit/process/groupCluster";
 import { findFilesContainingText } from "../../../kit/backup/plainTextSearch";
 import { ReconnectingWriters } from "../../../kit/clients/reconnectingWriters";
@@ -30,6 +31,20 @@ const expectNotes = (cluster: LoopbackCluster, count: number): Promise<void> =>
 const requestSwitchover = (primary: LoopbackInstance) =>
   primary.requestAgent("POST", "/v1/transfer", { reason: "a test" });
 
+/** Reads the general log. A login after clients were disconnected can fail (mysql.md, Offline mode). */
+async function expectLoginBeforeOfflineMode(formerPrimary: LoopbackInstance): Promise<void> {
+  const log = await formerPrimary.sql(
+    `SELECT thread_id id, IF(command_type = 'Connect', 'login', CONVERT(argument USING utf8mb4)) entry
+      FROM mysql.general_log ORDER BY event_time`,
+  );
+  const entries = log.map(({ entry }) => String(entry));
+  const closedAt = entries.findIndex((entry) => entry.startsWith("SET GLOBAL offline_mode=ON"));
+  const change = log[entries.findIndex((entry) => entry.includes("group_replication_set_as_primary"))];
+  expect(closedAt).toBeGreaterThan(-1);
+  expect(change).toBeDefined();
+  expect(log.slice(closedAt)).not.toContainEqual({ id: change?.["id"], entry: "login" });
+}
+
 /** Switches over under load while one client idles in a transaction that has run `statement`. */
 async function switchOverDuringTransaction(cluster: LoopbackCluster, statement: string): Promise<void> {
   const primary = await cluster.waitForPrimary();
@@ -43,6 +58,7 @@ async function switchOverDuringTransaction(cluster: LoopbackCluster, statement: 
   const idle = await primary.connect();
   await idle.query("BEGIN");
   await idle.query(statement);
+  await primary.sql("SET GLOBAL log_output='TABLE', GLOBAL general_log=ON");
   expect(await requestSwitchover(primary)).toMatchObject({ status: 200 });
   const next = await cluster.waitForPrimary({ above: term });
   await writers.waitForCommits(20);
@@ -51,6 +67,8 @@ async function switchOverDuringTransaction(cluster: LoopbackCluster, statement: 
   expect(next.name).not.toBe(primary.name);
   expect.soft(Object.keys(report.errors).join()).not.toMatch(/PRIMARY_CHANGE_IS_RUNNING/);
   await expect(idle.query("COMMIT")).rejects.toThrow();
+  await primary.sql("SET GLOBAL general_log=OFF");
+  await expectLoginBeforeOfflineMode(primary);
 }
 
 testInNamespace(
@@ -58,6 +76,7 @@ testInNamespace(
   async () => {
     const { cluster, primary } = await startGroupCluster({ config: { [SIZE_LIMIT]: "1M" } });
     await runAsApplication(primary, CREATE_NOTES);
+    await sleep(2 * SESSION_IDLE_TIMEOUT_MS); // The agents close the sessions with which they joined.
     for (const statement of [INSERT_NOTE, "SELECT * FROM notes"])
       await switchOverDuringTransaction(cluster, statement);
     await expectNotes(cluster, 0);
