@@ -89,7 +89,7 @@ export const ANNOTATION = {
   proxy: "porpoise.dev/proxy",
   /** On a proxy's pod: the MySQL Router configuration. */
   router: "porpoise.dev/router",
-  /** On a backup Job: the UID of the source pod. */
+  /** On a backup Job: the UID of the source pod. On a replication link's pod: that of the source cluster. */
   source: "porpoise.dev/source",
   /** On a restore Job: the generation of the spec that requested it. */
   generation: "porpoise.dev/generation",

@@ -4,7 +4,7 @@
  */
 import type { V1Deployment, V1ResourceRequirements, V1Service } from "@kubernetes/client-node";
 import { getBackupFolder } from "../../../api/kinds/backupFolder";
-import { buildClusterLabels, LABEL } from "../../../api/kinds/labels";
+import { ANNOTATION, buildClusterLabels, LABEL } from "../../../api/kinds/labels";
 import { resourceNames } from "../../../api/kinds/names";
 import {
   LINK_PORT,
@@ -76,6 +76,11 @@ export interface ReplicationLinkSource {
   readonly config: ClusterLinkSource | ExternalLinkSource;
   readonly volumes: readonly PodVolumes[];
   readonly store?: ResolvedBackupStore;
+  /**
+   * The UID of a source in this Kubernetes cluster. A re-created source has a new CA, which the kubelet would
+   * deliver to a running pod only after a minute or more, so a new UID replaces the pod.
+   */
+  readonly clusterUid?: string;
 }
 
 /** `store` holds the source's binary log archive. */
@@ -100,6 +105,7 @@ export function buildReplicationLinkSource(
       ...(store ? [...buildStoreVolumes(store, name), ...mountBackupEncryptionKey(cluster)] : []),
     ],
     ...(store && { store }),
+    clusterUid: site.cluster?.metadata.uid,
   };
 }
 
@@ -114,9 +120,14 @@ export function buildReplicationLinkDeployment(
   settings: ControllerSettings,
 ): TypedKubeObject<V1Deployment> {
   const { name: clusterName } = cluster.metadata;
-  const labels = buildClusterLabels(clusterName, LINK_COMPONENT_LABEL);
-  const { store = { location: {} } } = source;
-  const config = { ...source.config, ...LISTENER_CONFIG };
+  const { store = { location: {} }, clusterUid } = source;
+  const { labels, annotations } = buildBackupPodMetadata({
+    name: resourceNames.link(clusterName),
+    labels: buildClusterLabels(clusterName, LINK_COMPONENT_LABEL),
+    command: "link",
+    config: { ...source.config, ...LISTENER_CONFIG },
+    store,
+  });
   const { tolerations = [] } = cluster.spec.pod;
   // Only the source's archive is encrypted.
   const provider = source.store && selectKeyProvider(cluster.spec, [cluster.spec.backup?.encryption]);
@@ -126,13 +137,10 @@ export function buildReplicationLinkDeployment(
     replicas: 1,
     template: buildPodTemplate({
       settings,
-      metadata: buildBackupPodMetadata({
-        name: resourceNames.link(clusterName),
+      metadata: {
         labels,
-        command: "link",
-        config,
-        store,
-      }),
+        annotations: { ...annotations, ...(clusterUid !== undefined && { [ANNOTATION.source]: clusterUid }) },
+      },
       definition: {
         cluster,
         options: addKeyProvider({ tolerations: [...tolerations, ...LOST_NODE_TOLERATIONS] }, provider),
