@@ -12,7 +12,8 @@ import { waitUntil } from "../../../kit/waits";
 import { initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 test("a voter's clone interrupts a backup, which waits and then succeeds", async () => {
-  const config = { clone_max_data_bandwidth: "2" }; // The repair outlasts the Job's first pause.
+  // The delay makes the repair outlast the Job's first pause, because MySQL can exceed a low bandwidth limit.
+  const config = { clone_max_data_bandwidth: "2", clone_delay_after_data_drop: "20" };
   const cluster = await startRelaxedCluster({ subnet: 167, config });
   onTestFinished(async ({ task }) => {
     if (task.result?.state === "fail") console.log((await cluster.logTails(25)).join("\n"));
