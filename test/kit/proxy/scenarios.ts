@@ -1,8 +1,9 @@
 /** Shared setup and scenarios for the proxy tests with real members. */
 import { expect } from "vitest";
 import { freezeInstanceProcesses } from "../applications/loopback";
-import { LoopbackCluster, type LoopbackInstance } from "../process/cluster";
+import { LOOPBACK_PORTS, LoopbackCluster, type LoopbackInstance } from "../process/cluster";
 import { waitUntil } from "../waits";
+import { connectToEndpoint } from "./backend";
 import {
   queryBackendIdentity,
   ProxyClientPool,
@@ -28,7 +29,7 @@ export const startProxyTestCluster = (subnet: number): Promise<LoopbackCluster> 
     config: { max_connections: "2000" },
   });
 
-/** Waits until the application can write to its table. @returns the primary */
+/** Waits until the application can write to its table and log in without TLS. @returns the primary */
 export async function waitForWritableCluster(cluster: LoopbackCluster): Promise<LoopbackInstance> {
   let primary = await initialiseCluster(cluster, PROXY_TEST_TIMEOUT_MS);
   const createTable = async (): Promise<boolean> => {
@@ -37,6 +38,9 @@ export async function waitForWritableCluster(cluster: LoopbackCluster): Promise<
     const connection = await primary.connect();
     await connection.query(CREATE_RECONNECTING_WRITERS_TABLE);
     connection.destroy();
+    // If the first login overlapped the creation of the account, ALTER USER has removed it from the
+    // authentication cache again, and a login without TLS needs that cache.
+    (await connectToEndpoint({ host: primary.host, port: LOOPBACK_PORTS.mysql })).destroy();
     return true;
   };
   await waitUntil("the application's account", createTable, PROXY_TEST_TIMEOUT_MS);
