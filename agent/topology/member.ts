@@ -81,6 +81,10 @@ export type TopologyStatusReport = Pick<
   | "waitsForOthers"
   | "writesBlocked"
   | "errant"
+  | "harmless"
+  | "applierError"
+  | "abstains"
+  | "rebuildsInPlace"
   | "quorum"
   | "delayMs"
 >;

@@ -10,6 +10,7 @@
  *   GET  /v1/gone/9.7  Lists features in use that the given series has removed (upgradeCheck.ts).
  *   POST /v1/transfer  Starts a switchover, or returns why it cannot (transfer.ts).
  *   POST /v1/recover   Plans or executes a quorum recovery (recovery.ts).
+ *   POST /v1/rebuild   Replaces this member's data with a clone, on the same volume (rebuild.ts). Returns 204.
  *   POST /v1/drain     Closes a switchover target's idle client connections. GET counts them (drain.ts).
  *   POST /v1/verify    Compares the members' data, using POST /v1/checksum (verification.ts).
  *   POST /v1/disk-test Starts a write test of the data volume (diskProbe.ts). Returns 204.

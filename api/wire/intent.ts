@@ -154,6 +154,8 @@ export const CLUSTER_INTENT_SCHEMA = objectSchema({
   keyRotation: maybe(nameSchema),
   /** The instances whose mysqld must stay stopped while their pods run. */
   fenced: maybe(listSchema(FENCED_INSTANCE)),
+  /** The instances that are being rebuilt. On an empty volume, they clone instead of replaying binary logs. */
+  rebuilding: maybe(listSchema(nameSchema)),
   /**
    * Publishes EndpointSlices for both IPv4 and IPv6, because a Service is dual-stack or does not use the
    * pods' primary address family.

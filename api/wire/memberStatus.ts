@@ -278,6 +278,17 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
   corruption: maybe(CORRUPTION_SCHEMA),
   /** GTIDs that make this member diverged; empty when it is not. */
   errant: stringSchema,
+  /** Local transactions in `received` that changed no data, such as FLUSH. Agents up to 0.5.0 omit this. */
+  harmless: maybe(stringSchema),
+  /**
+   * MySQL's error, from when the applier stops until it gets past the transaction that failed. Agents up to
+   * 0.5.0 report it only in `phase`.
+   */
+  applierError: maybe(stringSchema),
+  /** The member has lost transactions that it acknowledged (protocol.md, Abstaining). Since 0.6.0. */
+  abstains: trueOrAbsentSchema,
+  /** The agent supports POST /v1/rebuild (rebuild.ts). Group members and agents up to 0.5.0 do not. */
+  rebuildsInPlace: trueOrAbsentSchema,
   /** The number of voters, how many of them an election needs, and how many are reachable. */
   quorum: maybe(objectSchema({ voters: numberSchema, needed: numberSchema, alive: numberSchema })),
   lastFailover: maybe(FAILOVER_RECORD),
