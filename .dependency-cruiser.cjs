@@ -138,7 +138,7 @@ module.exports = {
   options: {
     tsPreCompilationDeps: true,
     doNotFollow: { path: "node_modules" },
-    exclude: { path: "^(dist|out|\\.\\w+)/|/testdata/|^test/released/(182b52a9|72e30824)/" },
+    exclude: { path: "^(dist|out|\\.\\w+)/|/testdata/|^test/released/(182b52a9|72e30824|87626221)/" },
     enhancedResolveOptions: {
       exportsFields: ["exports"],
       conditionNames: ["import", "require", "node", "default"],

@@ -48,6 +48,21 @@ const CHECKS = {
   "agent/http/recovery": ["parseRecover"],
 } as const;
 
+const EXPORTS_SINCE_0_4_0 = {
+  emptyHistory: "EMPTY_MEMBER_HISTORY",
+  memberStatus: "buildMemberStatus",
+  memberOf: "summariseRaftMember",
+  reportOf: "buildRaftStatusReport",
+  runSchedule: "runFaultSchedule",
+  defaulted: "toDefaultedCluster",
+  intentOf: "buildAgentIntent",
+  documentOf: "buildAccountsDocument",
+  wantedDatabase: "buildDesiredDatabase",
+  wantedUser: "buildDesiredUser",
+  RAFT_MESSAGES: "RAFT_MESSAGE_SCHEMAS",
+  messageIn: "parseWireMessage",
+};
+
 const LAYOUTS: Readonly<Record<string, ReleaseLayout>> = {
   "23bafbb": {
     history: "agent/history",
@@ -92,20 +107,18 @@ const LAYOUTS: Readonly<Record<string, ReleaseLayout>> = {
     intent: "capabilities/core/cluster/intent",
     accounts: "capabilities/accounts/users/desiredAccounts",
     firstSeed: 500_300,
-    renamedExports: {
-      emptyHistory: "EMPTY_MEMBER_HISTORY",
-      memberStatus: "buildMemberStatus",
-      memberOf: "summariseRaftMember",
-      reportOf: "buildRaftStatusReport",
-      runSchedule: "runFaultSchedule",
-      defaulted: "toDefaultedCluster",
-      intentOf: "buildAgentIntent",
-      documentOf: "buildAccountsDocument",
-      wantedDatabase: "buildDesiredDatabase",
-      wantedUser: "buildDesiredUser",
-      RAFT_MESSAGES: "RAFT_MESSAGE_SCHEMAS",
-      messageIn: "parseWireMessage",
-    },
+    renamedExports: EXPORTS_SINCE_0_4_0,
+  },
+  "87626221": {
+    history: "agent/topology/history",
+    status: "agent/http/status",
+    topology: "agent/raft/loop",
+    simulation: ["test/sim/simulation", "ClusterSimulation"],
+    defaults: "capabilities/core/cluster/cluster",
+    intent: "capabilities/core/cluster/intent",
+    accounts: "capabilities/accounts/users/desiredAccounts",
+    firstSeed: 500_300,
+    renamedExports: EXPORTS_SINCE_0_4_0,
   },
 };
 
@@ -153,6 +166,17 @@ const snapshot = {
   accountsDue: true,
   isRootTaken: true,
   keyring: { closedBy: "3f2a", rotation: AT },
+  // Release 0.5.0 renamed or added these.
+  executedGtids: `${CLUSTER}:1-9`,
+  receivedGtids: `${CLUSTER}:1-9`,
+  purgedGtids: `${CLUSTER}:1-3`,
+  connectionLimitMessage: "All are taken",
+  writesBlocked: { blocker: "connection 5", since: 1_766_000_000_000 },
+  needsAccountProvisioning: true,
+  hasRootConflict: true,
+  corruption: { since: AT, tables: ["shop.entry"] },
+  diskProbe: { fsyncMs: 120, slowForMs: 9_000, load: { operationsPerSecond: 9, bytesPerSecond: 900 } },
+  writeProbe: { latencyMs: 130 },
 };
 
 /** Collects Raft messages and member statuses from the release's simulation. */
@@ -179,6 +203,11 @@ function simulated(
     disk: { freeBytes: 5, totalBytes: 10, ownBytes: 3, formerBytes: 1 },
     bundle: { sha256: "ab", refused: "it does not start" },
     history: { ...emptyHistory, lastFailover, discarded },
+    // Release 0.5.0 renamed or added these.
+    certificatesDigest: "5e1f",
+    publishError: "no",
+    wallClockMs: Date.parse(AT),
+    rootBlocker: { waiting: 2, description: "a row lock held by connection 5", killableId: 5 },
   };
   const buildStatus = (input: {
     instance: string;

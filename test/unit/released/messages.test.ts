@@ -94,38 +94,41 @@ const WRITTEN: Readonly<Record<string, readonly object[]>> = {
   ],
 };
 
-describe.each(["23bafbb", "c43395c4", "182b52a9", "72e30824"])("messages from %s are accepted", (commit) => {
-  const sent = { ...WRITTEN, ...recorded(commit) };
+describe.each(["23bafbb", "c43395c4", "182b52a9", "72e30824", "87626221"])(
+  "messages from %s are accepted",
+  (commit) => {
+    const sent = { ...WRITTEN, ...recorded(commit) };
 
-  test("by members", () => {
-    const types = new Set(sent["raft"]?.map((message) => (message as { type: string }).type));
-    const schemas = checksOf(commit)["RAFT_MESSAGES"] ?? RELEASED_RAFT_SCHEMAS;
-    expect([...types].sort()).toEqual(Object.keys(schemas).sort());
-    for (const message of sent["raft"] ?? []) expect(parseRaftMessage(message, "")).toEqual({ message });
-  });
+    test("by members", () => {
+      const types = new Set(sent["raft"]?.map((message) => (message as { type: string }).type));
+      const schemas = checksOf(commit)["RAFT_MESSAGES"] ?? RELEASED_RAFT_SCHEMAS;
+      expect([...types].sort()).toEqual(Object.keys(schemas).sort());
+      for (const message of sent["raft"] ?? []) expect(parseRaftMessage(message, "")).toEqual({ message });
+    });
 
-  test("by the controller", () => {
-    expect(sent["statuses"]?.length).toBeGreaterThan(0);
-    for (const status of sent["statuses"] ?? [])
-      expect(parseMemberStatusResponse(JSON.stringify(status))).toEqual(status);
-  });
+    test("by the controller", () => {
+      expect(sent["statuses"]?.length).toBeGreaterThan(0);
+      for (const status of sent["statuses"] ?? [])
+        expect(parseMemberStatusResponse(JSON.stringify(status))).toEqual(status);
+    });
 
-  test.each<[string, Schema]>([
-    ["intents", CLUSTER_INTENT_SCHEMA],
-    ["accounts", DESIRED_ACCOUNTS_SCHEMA],
-    ["transfers", SWITCHOVER_REQUEST_SCHEMA],
-    ["publishes", PUBLISH_REQUEST_SCHEMA],
-    ["recoveries", QUORUM_RECOVERY_REQUEST_SCHEMA],
-    ["restores", IN_PLACE_RESTORE_REQUEST_SCHEMA],
-    ["intentAnswers", INTENT_RESPONSE_SCHEMA],
-    ["transferAnswers", SWITCHOVER_RESPONSE_SCHEMA],
-    ["renewAnswers", AGENT_UPDATE_RESPONSE_SCHEMA],
-    ["restoreAnswers", IN_PLACE_RESTORE_RESPONSE_SCHEMA],
-    ["reports", ACCOUNTS_REPORT_SCHEMA],
-  ])("%s", (kind, schema) => {
-    for (const message of sent[kind] ?? []) expect(parseWireMessage(schema, message)).toEqual(message);
-  });
-});
+    test.each<[string, Schema]>([
+      ["intents", CLUSTER_INTENT_SCHEMA],
+      ["accounts", DESIRED_ACCOUNTS_SCHEMA],
+      ["transfers", SWITCHOVER_REQUEST_SCHEMA],
+      ["publishes", PUBLISH_REQUEST_SCHEMA],
+      ["recoveries", QUORUM_RECOVERY_REQUEST_SCHEMA],
+      ["restores", IN_PLACE_RESTORE_REQUEST_SCHEMA],
+      ["intentAnswers", INTENT_RESPONSE_SCHEMA],
+      ["transferAnswers", SWITCHOVER_RESPONSE_SCHEMA],
+      ["renewAnswers", AGENT_UPDATE_RESPONSE_SCHEMA],
+      ["restoreAnswers", IN_PLACE_RESTORE_RESPONSE_SCHEMA],
+      ["reports", ACCOUNTS_REPORT_SCHEMA],
+    ])("%s", (kind, schema) => {
+      for (const message of sent[kind] ?? []) expect(parseWireMessage(schema, message)).toEqual(message);
+    });
+  },
+);
 
 /** Runs a check on random messages, with a fixed seed. */
 const each = <Of extends Schema>(schema: Of, take: (message: InferMessage<Of>) => void): void =>
@@ -188,7 +191,7 @@ test.each<[string, Schema]>([
   });
 });
 
-describe.each(["182b52a9", "72e30824"])("the message schemas of %s", (commit) => {
+describe.each(["182b52a9", "72e30824", "87626221"])("the message schemas of %s", (commit) => {
   const { messageIn: parseReleased, RAFT_MESSAGES: raft, ...others } = checksOf(commit);
   const released = Object.entries({ ...raft, ...others }) as unknown as [string, Schema][];
   const current: Record<string, Schema> = { ...RAFT_MESSAGE_SCHEMAS };

@@ -37,7 +37,7 @@ beforeAll(async () => {
   today = await listPublicNames(ROOT, files.split("\n"));
 }, 300_000);
 
-test.each(["23bafbb", "c43395c4", "182b52a9", "72e30824"])(
+test.each(["23bafbb", "c43395c4", "182b52a9", "72e30824", "87626221"])(
   "every public name of %s still exists",
   (commit) => {
     const file = join(__dirname, "../../released/names", `${commit}.json`);
