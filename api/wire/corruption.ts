@@ -1,13 +1,26 @@
-/** The corruption that InnoDB has reported in a member's data (agent/mysqld/storage/corruption.ts). */
-import { listSchema, objectSchema, stringSchema, type InferMessage } from "./schema";
+/** The corruption that is known in a member's data (agent/mysqld/storage/corruption.ts). */
+import { countSchema, listSchema, maybe, objectSchema, stringSchema, type InferMessage } from "./schema";
 
 export const CORRUPTION_SCHEMA = objectSchema({
-  /** When InnoDB first reported it (RFC 3339). */
+  /** When the member was marked (RFC 3339). */
   since: stringSchema,
   /**
    * The affected tables as `database.table`, or the name of a tablespace that does not belong to a single
    * table. It is empty until mysqld has started.
    */
   tables: listSchema(stringSchema),
+  /** The IDs of the affected tablespaces, which a clone preserves. Release 0.5.0 reports only `tables`. */
+  spaces: maybe(listSchema(countSchema)),
 });
 export type Corruption = InferMessage<typeof CORRUPTION_SCHEMA>;
+
+/** A page that failed verification in a backup's copy. The member is corrupt if it stores the same bytes. */
+export const SUSPECT_PAGE_SCHEMA = objectSchema({
+  space: countSchema,
+  /** Relative to the data directory. */
+  file: stringSchema,
+  offset: countSchema,
+  length: countSchema,
+  sha256: stringSchema,
+});
+export type SuspectPage = InferMessage<typeof SUSPECT_PAGE_SCHEMA>;
