@@ -3116,6 +3116,13 @@ spec:
                     voters: { type: integer, format: int32, description: "Number of voting members." }
                     needed: { type: integer, format: int32, description: "Number of votes required to elect a primary." }
                     alive: { type: integer, format: int32, description: "Number of reachable voting members." }
+                nextStep:
+                  type: object
+                  description: What to do next about members that do not recover automatically. Absent if there is nothing to do but wait.
+                  required: [message, command]
+                  properties:
+                    message: { type: string, maxLength: 2048, description: "What the command does, and which data it would discard." }
+                    command: { type: string, maxLength: 2048, description: "The complete command line." }
                 members:
                   type: array
                   maxItems: 64
@@ -3136,6 +3143,27 @@ spec:
                         }
                       ready: { type: boolean, description: "Whether the member is ready to serve clients." }
                       phase: { type: string, maxLength: 256, description: "What the member is doing or waiting for." }
+                      assessment:
+                        type: object
+                        description: What the member can do for the cluster. Admission, operations and conditions rely on it.
+                        required: [state, canVote, canAcknowledge, canTakeOver, canDonate]
+                        properties:
+                          state:
+                            type: string
+                            enum: [Healthy, CatchingUp, Detached, Starting, Cloning, Empty, ApplierStopped, Diverged, Corrupt, StartFailed, Full, Fenced, Unreachable]
+                            description: The member's most serious problem, or Healthy.
+                          problem: { type: string, maxLength: 1024, description: "Why the member is not healthy, with MySQL's error if its applier has stopped." }
+                          canVote: { type: boolean, description: "Whether the member can vote in an election." }
+                          canAcknowledge: { type: boolean, description: "Whether the member can store and acknowledge commits." }
+                          canTakeOver: { type: boolean, description: "Whether the member is fit to be the primary." }
+                          canDonate: { type: boolean, description: "Whether the member is fit to be the donor of a clone." }
+                          elected: { type: boolean, description: "True for the elected primary, even if it does not accept writes yet." }
+                          rebuildsInPlace: { type: boolean, description: "True if the member can be cloned onto its current volume." }
+                          uniqueCommits:
+                            type: string
+                            enum: [Errant, Asynchronous, QuorumRecovery]
+                            description: Why the member may hold commits that no other member has. Kept until it rejoins or is rebuilt with acceptLoss.
+                      rebuilding: { type: boolean, description: "True while a MySQLOperation is rebuilding the member, or is queued to do so." }
                       silentSince:
                         {
                           type: string,

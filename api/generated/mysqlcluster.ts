@@ -1421,6 +1421,49 @@ export interface MySQLClusterStatusQuorum {
   readonly alive?: number;
 }
 
+/** What to do next about members that do not recover automatically. Absent if there is nothing to do but wait. */
+export interface MySQLClusterStatusNextStep {
+  /** What the command does, and which data it would discard. */
+  readonly message: string;
+  /** The complete command line. */
+  readonly command: string;
+}
+
+/** What the member can do for the cluster. Admission, operations and conditions rely on it. */
+export interface MySQLClusterStatusMembersItemAssessment {
+  /** The member's most serious problem, or Healthy. */
+  readonly state:
+    | "Healthy"
+    | "CatchingUp"
+    | "Detached"
+    | "Starting"
+    | "Cloning"
+    | "Empty"
+    | "ApplierStopped"
+    | "Diverged"
+    | "Corrupt"
+    | "StartFailed"
+    | "Full"
+    | "Fenced"
+    | "Unreachable";
+  /** Why the member is not healthy, with MySQL's error if its applier has stopped. */
+  readonly problem?: string;
+  /** Whether the member can vote in an election. */
+  readonly canVote: boolean;
+  /** Whether the member can store and acknowledge commits. */
+  readonly canAcknowledge: boolean;
+  /** Whether the member is fit to be the primary. */
+  readonly canTakeOver: boolean;
+  /** Whether the member is fit to be the donor of a clone. */
+  readonly canDonate: boolean;
+  /** True for the elected primary, even if it does not accept writes yet. */
+  readonly elected?: boolean;
+  /** True if the member can be cloned onto its current volume. */
+  readonly rebuildsInPlace?: boolean;
+  /** Why the member may hold commits that no other member has. Kept until it rejoins or is rebuilt with acceptLoss. */
+  readonly uniqueCommits?: "Errant" | "Asynchronous" | "QuorumRecovery";
+}
+
 /** Usage of the data volume. */
 export interface MySQLClusterStatusMembersItemDisk {
   /** Free space, such as 8Gi. */
@@ -1462,6 +1505,10 @@ export interface MySQLClusterStatusMembersItem {
   readonly ready: boolean;
   /** What the member is doing or waiting for. */
   readonly phase?: string;
+  /** What the member can do for the cluster. Admission, operations and conditions rely on it. */
+  readonly assessment?: MySQLClusterStatusMembersItemAssessment;
+  /** True while a MySQLOperation is rebuilding the member, or is queued to do so. */
+  readonly rebuilding?: boolean;
   /** Time since which the member has been unreachable. Omitted while it responds. */
   readonly silentSince?: string;
   /** Replication lag, such as 12ms. */
@@ -1763,6 +1810,8 @@ export interface MySQLClusterStatus {
   readonly formerClusterIds?: readonly string[];
   /** State of the quorum. */
   readonly quorum?: MySQLClusterStatusQuorum;
+  /** What to do next about members that do not recover automatically. Absent if there is nothing to do but wait. */
+  readonly nextStep?: MySQLClusterStatusNextStep;
   /** State of each member, as reported by its agent. */
   readonly members?: readonly MySQLClusterStatusMembersItem[];
   /** The unresponsive or corrupt members that spec.failover.replaceAfter applies to. */

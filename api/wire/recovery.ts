@@ -7,6 +7,7 @@ import {
   numberSchema,
   secretSchema,
   stringSchema,
+  trueOrAbsentSchema,
   variant,
   type InferMessage,
 } from "./schema";
@@ -46,6 +47,8 @@ export const QUORUM_RECOVERY_PLAN_SCHEMA = objectSchema({
   missing: listSchema(stringSchema),
   /** Names what may be lost, in one sentence. */
   mayBeLost: stringSchema,
+  /** The recovery discards nothing, so it needs no consent. Agents up to 0.5.0 omit this. */
+  lossless: trueOrAbsentSchema,
 });
 export type QuorumRecoveryPlan = InferMessage<typeof QUORUM_RECOVERY_PLAN_SCHEMA>;
 

@@ -2,6 +2,7 @@
  * The controller's client for the agents' API. It uses mutual TLS with the cluster's CA, and a default
  * timeout of one second.
  */
+import { IN_PLACE_REBUILD_PATH, type InPlaceRebuildRequest } from "../../api/wire/rebuild";
 import https from "node:https";
 import { createSecureContext } from "node:tls";
 import type { AccountsInspection, AccountsInspectionRequest } from "../../api/wire/accountsInspection";
@@ -129,6 +130,12 @@ export interface AgentClient {
   inspectAccounts: AgentMethod<AccountsInspectionRequest, AccountsInspection>;
   /** Sends further passwords of declared accounts to a member. @throws AgentTooOldError */
   putPasswords: AgentMethod<PasswordsRequest, PasswordsResponse>;
+  /** Starts a clone onto the member's current volume. Throws with the agent's reason if it refuses. */
+  rebuild(
+    address: AgentAddress,
+    credentials: AgentTlsCredentials,
+    request: InPlaceRebuildRequest,
+  ): Promise<void>;
 }
 
 /** The agent's release does not support the request (api/wire/earlierReleases.ts). */
@@ -304,6 +311,18 @@ export class HttpAgentClient implements AgentClient {
     const request: QuorumRecoveryRequest = { step: "execute", token, acceptDataLoss: true };
     const { status, body } = await this.call(address, credentials, postAction("/v1/recover", request));
     return parseResponse(address, "recovery", () => parseRecoveryResultResponse(status, body));
+  }
+
+  async rebuild(
+    address: AgentAddress,
+    credentials: AgentTlsCredentials,
+    request: InPlaceRebuildRequest,
+  ): Promise<void> {
+    await this.call(address, credentials, {
+      ...post(IN_PLACE_REBUILD_PATH, request),
+      feature: "rebuild in place",
+      defaultConflictReason: "the agent rejected the request",
+    });
   }
 
   async verify(

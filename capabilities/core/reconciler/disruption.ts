@@ -150,6 +150,10 @@ function guardAgentClient(agents: AgentClient, guard: DisruptionGuard): AgentCli
       guard.runDisruption(`the quorum recovery on ${parseInstanceName(address.host)}`, () =>
         agents.recover(address, credentials, token),
       ),
+    rebuild: (address, credentials, request) =>
+      guard.runDisruption(`the rebuild of ${parseInstanceName(address.host)}`, () =>
+        agents.rebuild(address, credentials, request),
+      ),
     upgradeAgent: (address, credentials, bundle) =>
       guard.runDisruption(`the agent update on ${parseInstanceName(address.host)}`, () =>
         agents.upgradeAgent(address, credentials, bundle),

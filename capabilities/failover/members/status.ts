@@ -1,3 +1,4 @@
+import type { AssessedMember } from "../../../api/plan/memberAssessment";
 import type { FailoverRecord, MemberStatus } from "../../../api/wire/memberStatus";
 import { usesEphemeralStorage } from "../../../api/kinds/ephemeralStorage";
 import { belongsToAnotherCluster } from "../../core/cluster/intent";
@@ -35,12 +36,19 @@ export function buildMembersStatus(facts: ClusterStatusContext): Partial<Cluster
     quorum: members.quorum,
     members: instances.map((instance) => ({
       ...buildMemberEntry(instance, facts),
+      assessment: toPublishedAssessment(members.getAssessment(instance.name)),
       ...(instance.volumeDeleted && { volumeDeleted: true }),
     })),
     unavailableSince: getUnavailableSince(facts),
     lastFailover,
     lastSwitchover: getLastSwitchover(lastFailover, previous),
   };
+}
+
+function toPublishedAssessment(member: AssessedMember | undefined): Member["assessment"] {
+  if (!member) return undefined;
+  const { name: _name, kind: _kind, errant: _errant, volumeDeleted: _deleted, ...assessment } = member;
+  return assessment;
 }
 
 function describeCommitMode({ lossy, group }: MemberStatus): string | undefined {

@@ -12,6 +12,8 @@ const KNOWN_FIELDS: Readonly<Record<keyof MySQLClusterStatusMembersItem, true>> 
   role: true,
   ready: true,
   phase: true,
+  assessment: true,
+  rebuilding: true,
   silentSince: true,
   restartingSince: true,
   lag: true,

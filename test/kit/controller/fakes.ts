@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { dump } from "js-yaml";
 import { expect } from "vitest";
+import type { InPlaceRebuildRequest } from "../../../api/wire/rebuild";
 import type { AccountsInspection } from "../../../api/wire/accountsInspection";
 import type { AccountsReport, DeclaredObjectState } from "../../../api/wire/accountsReport";
 import type { PasswordsResponse, PasswordsRequest } from "../../../api/wire/passwords";
@@ -170,6 +171,14 @@ export class FakeAgents implements AgentClient {
     this.requests.push(`recover ${this.parseInstanceName(host)} ${token}`);
     this.onRecover(this.parseInstanceName(host));
     return { clusterId: "another" };
+  }
+
+  /** Throws to simulate a refusal. */
+  onRebuild: (instance: string, request: InPlaceRebuildRequest) => void = () => undefined;
+
+  async rebuild({ host }: AgentAddress, _credentials: AgentTlsCredentials, request: InPlaceRebuildRequest) {
+    this.requests.push(`rebuild ${this.parseInstanceName(host)}`);
+    this.onRebuild(this.parseInstanceName(host), request);
   }
 
   /** The progress of a data verification. "old" simulates an agent that does not support it. */

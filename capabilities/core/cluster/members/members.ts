@@ -2,6 +2,7 @@
  * The view of a cluster's members that all reconcilers share: which is the primary, which are healthy, and
  * which can be disrupted. Knowledge of elections, terms and votes stays in this folder.
  */
+import { assessMembers, type AssessedMember } from "../../../../api/plan/memberAssessment";
 import type { MemberStatus } from "../../../../api/wire/memberStatus";
 import { getMaxReplicaLagMs, type DefaultedCluster } from "../cluster";
 import type { ObservedInstance } from "../instance";
@@ -40,6 +41,9 @@ export interface ClusterMembers {
   /** The members that could be elected now or soon. */
   readonly electable: readonly ObservedInstance[];
   readonly pendingChange?: PendingMembershipChange;
+  /** What each member can do, including those that are being removed. */
+  readonly assessments: readonly AssessedMember[];
+  getAssessment(name: string): AssessedMember | undefined;
   /** Uses the leader's configuration, and returns true if that is unknown. */
   hasVote(name: string): boolean;
   /** Checks whether the leader's configuration still has this member ID, whose volume may be gone. */
@@ -65,6 +69,7 @@ export function buildClusterMembers(
   const [leader] = writers;
   const lastVoterCount = cluster.status?.term ? cluster.status.quorum?.voters : undefined;
   const { quorum, missingVoters } = countVoters(all, statuses, lastVoterCount);
+  const assessments = assessMembers(cluster, instances);
   return {
     all,
     ready: all.filter(({ member }) => member?.ready === true),
@@ -76,6 +81,8 @@ export function buildClusterMembers(
     missingVoters,
     electable: listElectableInstances(instances, statuses),
     pendingChange: leader && getPendingMembershipChange(leader),
+    assessments,
+    getAssessment: (name) => assessments.find((one) => one.name === name),
     hasVote: (name) => leader === undefined || isVoterInConfiguration(leader, name),
     hasVoterId: (memberId) => leader !== undefined && isVoterIdInConfiguration(leader, memberId),
     considersItselfVoter: ({ name, member }) =>

@@ -1,10 +1,9 @@
 /** Determines the voters from the Raft configurations that the members report. */
+import { findNewestConfiguration } from "../../../../api/plan/memberAssessment";
 import type { MemberStatus } from "../../../../api/wire/memberStatus";
 import { getInstanceName } from "../../../../api/kinds/names";
 import { computeElectionQuorum } from "../../../../api/plan/quorum";
 import type { ObservedInstance } from "../instance";
-
-type Configuration = NonNullable<MemberStatus["configuration"]>;
 
 export interface QuorumCount {
   readonly voters: number;
@@ -91,8 +90,3 @@ export function listElectableInstances(
     ({ name, kind, isInSpec }) => names.includes(name) || (isInSpec && kind === "voter"),
   );
 }
-
-const findNewestConfiguration = (statuses: readonly MemberStatus[]): Configuration | undefined =>
-  statuses
-    .flatMap(({ configuration }) => configuration ?? [])
-    .sort((a, b) => b.term - a.term || b.version - a.version)[0];

@@ -1,0 +1,249 @@
+/**
+ * The one assessment of what each member can do (ADR 0100). The controller derives it from the agents' reports
+ * and publishes it in `status.members`, from where admission and the plugin read it. Pure.
+ */
+import { readFencedInstances } from "../kinds/fences";
+import { listDeclaredMembers, type MemberKind } from "../kinds/members";
+import type { MySQLCluster, MySQLClusterStatusMembersItem } from "../kinds/mysqlcluster";
+import { getInstanceName } from "../kinds/names";
+import type { MemberStatus, MysqldState, PeerStatus } from "../wire/memberStatus";
+import { findUniqueCommits } from "./uniqueCommits";
+
+export type MemberAssessment = NonNullable<MySQLClusterStatusMembersItem["assessment"]>;
+export type MemberState = MemberAssessment["state"];
+type MemberFinding = Pick<MemberAssessment, "state" | "problem">;
+
+export interface AssessedMember extends MemberAssessment {
+  readonly name: string;
+  readonly kind: MemberKind;
+  readonly errant: string;
+  readonly volumeDeleted?: boolean;
+}
+
+export interface ReportedMember {
+  readonly name: string;
+  readonly kind: MemberKind;
+  readonly volumeDeleted?: boolean;
+  /** Absent if the agent did not respond. */
+  readonly member?: MemberStatus;
+}
+
+type Ability = "vote" | "acknowledge" | "takeOver" | "donate";
+
+/** What a voter with data can do in each state. A corrupt one is elected only if no other member can be. */
+const ABILITIES: Readonly<Record<MemberState, readonly Ability[]>> = {
+  Healthy: ["vote", "acknowledge", "takeOver", "donate"],
+  CatchingUp: ["vote", "acknowledge"],
+  Corrupt: ["vote", "acknowledge"],
+  ApplierStopped: ["vote", "acknowledge"],
+  Detached: ["vote"],
+  Diverged: ["vote"],
+  Starting: [],
+  StartFailed: [],
+  Cloning: [],
+  Empty: [],
+  Full: [],
+  Fenced: [],
+  Unreachable: [],
+};
+
+const MYSQLD_FINDINGS: Readonly<Partial<Record<MysqldState, MemberFinding>>> = {
+  down: { state: "Starting", problem: "is not running mysqld" },
+  initialising: { state: "Starting", problem: "is starting mysqld" },
+  starting: { state: "Starting", problem: "is starting mysqld" },
+  rewinding: { state: "Starting", problem: "is discarding unacknowledged transactions" },
+  cloning: { state: "Cloning", problem: "is being cloned" },
+};
+const UNREACHABLE: MemberFinding = { state: "Unreachable", problem: "is not responding" };
+const FENCED: MemberFinding = { state: "Fenced", problem: "is fenced" };
+const DIVERGED: MemberFinding = { state: "Diverged", problem: "has errant transactions" };
+
+/** With less free space, a member cannot be relied on to write its relay log. */
+const MIN_FREE_BYTES = 1024 ** 2;
+const MAX_ERROR_LENGTH = 600;
+
+/** Only new data repairs these states. */
+export const needsRebuild = ({ state }: MemberFinding): boolean =>
+  state === "Diverged" || state === "ApplierStopped" || state === "Corrupt";
+
+/** These states normally end without an administrator, provided that there is a primary. */
+export const isRecovering = ({ state }: MemberFinding): boolean =>
+  ["Starting", "Cloning", "Empty", "CatchingUp", "Detached"].includes(state);
+
+/** Judges a member by its own report alone. */
+export function assessMemberReport(member: MemberStatus): MemberFinding {
+  const { role, mysqld, errant, disk, ready } = member;
+  if (role === "witness") return { state: "Healthy" };
+  if (member.fenced) return FENCED;
+  if (!ready && disk && disk.freeBytes < MIN_FREE_BYTES)
+    return { state: "Full", problem: "has a full volume" };
+  if (errant !== "" && mysqld !== "cloning") return DIVERGED;
+  return findMysqldProblem(member) ?? findDataProblem(member) ?? { state: "Healthy" };
+}
+
+function findMysqldProblem({ mysqld, cause, corruption }: MemberStatus): MemberFinding | undefined {
+  const finding = MYSQLD_FINDINGS[mysqld];
+  if (finding?.state !== "Starting" || cause === undefined) return finding;
+  return corruption
+    ? { state: "Corrupt", problem: "has corrupt data and cannot start mysqld" }
+    : { state: "StartFailed", problem: "cannot start mysqld" };
+}
+
+function findDataProblem(member: MemberStatus): MemberFinding | undefined {
+  const error = getApplierError(member)?.slice(0, MAX_ERROR_LENGTH);
+  if (error !== undefined)
+    return { state: "ApplierStopped", problem: `has stopped applying transactions (${error})` };
+  if (member.corruption) return { state: "Corrupt", problem: "has corrupt data" };
+  if (!member.ready && member.configuration === undefined && (member.term === 0 || member.role === "unknown"))
+    return { state: "Empty", problem: "has an empty volume" };
+  return member.abstains && { state: "CatchingUp", problem: "cannot be elected until it has caught up" };
+}
+
+/** Agents up to 0.5.0 quote the error only in their phase, as a follower or after a failed promotion. */
+const QUOTED_APPLIER_ERROR =
+  /(?:the replication applier stopped: |is being retried: (?=.*(?:Coordinator stopped|Worker \d+ failed|Could not execute)))(.*)/s;
+
+const getApplierError = ({ applierError, rebuildsInPlace, phase }: MemberStatus): string | undefined =>
+  applierError ?? (rebuildsInPlace ? undefined : QUOTED_APPLIER_ERROR.exec(phase)?.[1]);
+
+/** Returns the open primary or, without one, the winner of the latest election. */
+export function findElectedLeader(statuses: readonly MemberStatus[]): MemberStatus | undefined {
+  const byTerm = [...statuses].sort((a, b) => b.term - a.term);
+  return (
+    byTerm.find(({ role, ready }) => role === "primary" && ready) ??
+    byTerm.find(
+      ({ role, leader, memberId, term }) =>
+        (role === "primary" || leader === memberId) && term === byTerm[0]?.term,
+    )
+  );
+}
+
+export const findNewestConfiguration = (statuses: readonly MemberStatus[]): MemberStatus["configuration"] =>
+  statuses
+    .flatMap(({ configuration }) => configuration ?? [])
+    .sort((a, b) => b.term - a.term || b.version - a.version)[0];
+
+/** `cluster.status` is the previous status, which remembers what an unresponsive member may hold. */
+export function assessMembers(
+  cluster: Pick<MySQLCluster, "spec" | "status">,
+  instances: readonly ReportedMember[],
+): readonly AssessedMember[] {
+  const statuses = instances.flatMap(({ member }) => member ?? []);
+  const leader = findElectedLeader(statuses);
+  const voters = (leader?.configuration ?? findNewestConfiguration(statuses))?.voters;
+  return instances.map((instance) => {
+    const { name, kind, member, volumeDeleted } = instance;
+    const previous = cluster.status?.members?.find((one) => one.name === name);
+    const isListed = (id: string): boolean =>
+      member ? id === member.memberId : getInstanceName(id) === name;
+    const isVoter = kind !== "learner" && (voters?.some(isListed) ?? true);
+    const peer = leader?.peers?.find(({ memberId }) => isListed(memberId));
+    const view = { isVoter, peer, isSilent: peer !== undefined && listSilentPeers(leader).includes(peer) };
+    const finding = assessState(member, view);
+    const errant = (member ?? previous)?.errant ?? "";
+    const uniqueCommits = findUniqueCommits(
+      { ...instance, ...finding, errant },
+      { cluster, statuses, leader },
+    );
+    return {
+      name,
+      kind,
+      errant,
+      volumeDeleted,
+      ...finding,
+      ...listAbilities(instance, finding, { ...view, leader }),
+      ...(leader?.name === name && { elected: true }),
+      ...(member?.rebuildsInPlace && member.mysqld === "running" && { rebuildsInPlace: true }),
+      ...(uniqueCommits && { uniqueCommits }),
+    };
+  });
+}
+
+/** What the leader knows about a member. */
+interface LeaderView {
+  readonly isVoter: boolean;
+  readonly peer: PeerStatus | undefined;
+  readonly isSilent: boolean;
+}
+
+/** The leader's count of live voters consists of itself and the peers that responded most recently. */
+function listSilentPeers(leader: MemberStatus | undefined): readonly PeerStatus[] {
+  const { peers = [], quorum, configuration } = leader ?? {};
+  const getAgeMs = ({ answeredMsAgo }: PeerStatus): number => answeredMsAgo ?? Number.MAX_SAFE_INTEGER;
+  return peers
+    .filter(({ role, memberId }) => role !== "learner" && configuration?.voters.includes(memberId) !== false)
+    .sort((a, b) => getAgeMs(a) - getAgeMs(b))
+    .slice(Math.max(0, (quorum?.alive ?? Infinity) - 1));
+}
+
+function assessState(member: MemberStatus | undefined, { peer, isSilent }: LeaderView): MemberFinding {
+  if (!member) return UNREACHABLE;
+  const own = assessMemberReport(member);
+  if (own.state !== "Healthy") return own;
+  if (isSilent) return { state: "Detached", problem: "is not responding to the primary" };
+  if (peer?.role !== "learner" && peer?.canVote === false)
+    return { state: "Detached", problem: "cannot vote at the moment" };
+  return peer?.role === "voter" && !peer.receiving
+    ? { state: "Detached", problem: "is not replicating from the primary" }
+    : own;
+}
+
+function listAbilities(
+  { kind, member }: ReportedMember,
+  { state }: MemberFinding,
+  view: LeaderView & { readonly leader: MemberStatus | undefined },
+): Pick<MemberAssessment, "canVote" | "canAcknowledge" | "canTakeOver" | "canDonate"> {
+  const { peer, leader } = view;
+  // A member that only the controller cannot reach still serves the leader.
+  const can = (ability: Ability): boolean =>
+    ABILITIES[!member && peer ? "CatchingUp" : state].includes(ability);
+  const isRunning = kind === "witness" || !member || member.mysqld === "running";
+  const canVote = can("vote") && isRunning && isCountedByLeader(view);
+  // No member is ready without a primary.
+  const isUsable = kind !== "witness" && (member?.ready === true || !leader || leader === member);
+  return {
+    canVote,
+    canAcknowledge: canVote && can("acknowledge") && kind === "voter" && peer?.receiving !== false,
+    canTakeOver: canVote && can("takeOver") && isUsable,
+    canDonate: can("donate") && isUsable,
+  };
+}
+
+const isCountedByLeader = ({ isVoter, isSilent, peer }: LeaderView): boolean =>
+  isVoter && !isSilent && peer?.canVote !== false;
+
+/** Returns the published assessments of the members in the spec. */
+export function readMemberAssessments(cluster: MySQLCluster): readonly AssessedMember[] {
+  return listDeclaredMembers(cluster).map(({ name, kind }) => {
+    const entry = cluster.status?.members?.find((one) => one.name === name);
+    const { errant = "", volumeDeleted } = entry ?? {};
+    const assessment =
+      entry?.assessment ?? inferAssessment(cluster, kind, entry ?? { name, role: "unknown", ready: false });
+    return { name, kind, errant, volumeDeleted, ...assessment };
+  });
+}
+
+/** Controllers up to 0.5.0 publish no assessment. */
+function inferAssessment(
+  cluster: MySQLCluster,
+  kind: MemberKind,
+  entry: MySQLClusterStatusMembersItem,
+): MemberAssessment {
+  const finding = readFencedInstances(cluster)[entry.name] ? FENCED : inferState(entry);
+  const can = (ability: Ability): boolean => ABILITIES[finding.state].includes(ability);
+  return {
+    ...finding,
+    canVote: kind !== "learner" && can("vote"),
+    canAcknowledge: kind === "voter" && can("acknowledge"),
+    canTakeOver: kind === "voter" && entry.role !== "learner" && can("takeOver"),
+    canDonate: kind !== "witness" && can("donate"),
+    ...(cluster.status?.primary === entry.name && { elected: true }),
+    ...(entry.errant && { uniqueCommits: "Errant" }),
+  };
+}
+
+function inferState({ role, errant, ready }: MySQLClusterStatusMembersItem): MemberFinding {
+  if (role === "unknown") return UNREACHABLE;
+  if (errant) return DIVERGED;
+  return ready ? { state: "Healthy" } : { state: "CatchingUp", problem: "is not ready" };
+}
