@@ -14,6 +14,7 @@ import {
   type InferMessage,
   uuidSchema,
 } from "./schema";
+import { SUSPECT_PAGE_SCHEMA } from "./corruption";
 import { SOURCE_CLUSTER_INTENT_SCHEMA } from "./site";
 
 const DESIRED_MEMBER = pipe(
@@ -156,6 +157,10 @@ export const CLUSTER_INTENT_SCHEMA = objectSchema({
   fenced: maybe(listSchema(FENCED_INSTANCE)),
   /** The instances that are being rebuilt. On an empty volume, they clone instead of replaying binary logs. */
   rebuilding: maybe(listSchema(nameSchema)),
+  /** For an instance that replaces a corrupt member: the verified instance that it must clone. */
+  donors: maybe(mapSchema(nameSchema)),
+  /** The page at which a member's last backup failed verification, by the member's server UUID. */
+  suspectPages: maybe(mapSchema(SUSPECT_PAGE_SCHEMA)),
   /**
    * Publishes EndpointSlices for both IPv4 and IPv6, because a Service is dual-stack or does not use the
    * pods' primary address family.

@@ -73,7 +73,13 @@ export type MysqldActionEvent =
    * `hasAllReceived` means that the data includes everything the member had received, except transactions
    * that no leader has.
    */
-  | { readonly type: "cloned"; readonly term: RaftTerm; readonly hasAllReceived: boolean }
+  | {
+      readonly type: "cloned";
+      readonly term: RaftTerm;
+      readonly hasAllReceived: boolean;
+      /** Defaults to the donor that the leader named. */
+      readonly donor?: MemberId;
+    }
   /**
    * The clone failed before it removed anything, and mysqld is running on the member's own data
    * (`mysqldReady` also arrives). `isDonorBusy` means that the donor, which serves one clone at a time, is

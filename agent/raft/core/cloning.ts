@@ -165,10 +165,11 @@ export function onTransactionsDiscarded(
  * A member that again has everything it acknowledged stops abstaining immediately, because its leader may
  * have failed in the meantime.
  */
-export function onCloneFinished(state: RaftState, complete: boolean): RaftStepResult {
+export function onCloneFinished(state: RaftState, result: Extract<RaftEvent, { type: "cloned" }>): RaftStepResult {
   if (state.mysqld !== "cloning") return withoutActions(state);
-  const abstain = !complete || state.beforeClone?.abstain !== false;
-  const donor = state.role.role === "follower" ? (state.role.lastHeartbeat?.donor ?? "") : "";
+  const abstain = !result.hasAllReceived || state.beforeClone?.abstain !== false;
+  const named = state.role.role === "follower" ? state.role.lastHeartbeat?.donor : undefined;
+  const donor = result.donor ?? named ?? "";
   return chainSteps(
     persistState(
       {

@@ -243,7 +243,7 @@ const eventHandlers: EventHandlers = {
   dataRecovered: thenReconcileMysqld(onDataRecovered),
   dataUnrecoverable: thenReconcileMysqld(onDataUnrecoverable),
   discarded: onTransactionsDiscarded,
-  cloned: thenReconcileMysqld((state, { hasAllReceived }) => onCloneFinished(state, hasAllReceived)),
+  cloned: thenReconcileMysqld(onCloneFinished),
   cloneAborted: thenReconcileMysqld(onCloneAborted),
   marked: (state, _, input) => onMarkerCommitted(state, input),
   acksSet: ifCurrentTerm((state, { requiredAcks }, input) =>
