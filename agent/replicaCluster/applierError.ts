@@ -8,6 +8,8 @@ export interface ApplierError {
   /** Absent when the applier failed between transactions, for example on a damaged relay log. */
   readonly gtid: string | undefined;
   readonly message: string;
+  /** The transaction only waited too long for a lock. */
+  readonly isLockTimeout?: true;
 }
 
 /** Errors about missing, duplicate or unsupported schema objects. Their messages contain no values. */
@@ -19,6 +21,8 @@ const SCHEMA_ERRORS: ReadonlySet<number> = new Set([
 /** MySQL records ER_XA_REPLICATION_FILTERS for a partly filtered XA transaction, but applies it and continues. */
 const isWarning = (errno: number, status: SqlRow): boolean =>
   errno === 3898 && status["Replica_SQL_Running"] === "Yes";
+
+const ER_LOCK_WAIT_TIMEOUT = 1205;
 
 const STATEMENT_TYPE =
   /Query: '\s*(GRANT|REVOKE|SET PASSWORD|(?:CREATE|ALTER|DROP|RENAME)(?: (?:TABLE|DATABASE|INDEX|USER|VIEW))?)\b/i;
@@ -35,7 +39,11 @@ export function parseApplierError(status: SqlRow, worker: SqlRow | undefined): A
   const subject = gtid === undefined ? "the applier" : `transaction ${gtid}`;
   const symbol = typeof worker?.["symbol"] === "string" ? ` (${worker["symbol"]})` : "";
   const cause = text.replace(/^Worker \d+ failed[^;]*; /, "");
-  return { gtid, message: `${subject} failed with error ${errno}${symbol}${describeCause(errno, cause)}` };
+  return {
+    gtid,
+    message: `${subject} failed with error ${errno}${symbol}${describeCause(errno, cause)}`,
+    ...(errno === ER_LOCK_WAIT_TIMEOUT && { isLockTimeout: true }),
+  };
 }
 
 function describeCause(errno: number, cause: string): string {

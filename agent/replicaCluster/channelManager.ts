@@ -20,6 +20,7 @@ import { ReplicationProgress } from "./progress";
 import {
   buildSetSiteDelaySql,
   INVALIDATE_PASSWORD_DIGESTS_SQL,
+  buildStartSiteApplierSql,
   buildStartSiteChannelSql,
   REMOVE_SITE_CHANNEL_SQL,
   SELECT_LAST_RECEIVED_COMMIT_TIME_SQL,
@@ -65,7 +66,7 @@ export class SiteChannelManager {
     await this.ensureChannel(channel);
   }
 
-  /** Reads the channel without restarting it. */
+  /** Reads the channel without resetting it. */
   async refresh(): Promise<SiteChannelState | undefined> {
     return this.progress && this.readChannel(this.progress);
   }
@@ -146,6 +147,11 @@ export class SiteChannelManager {
     const now = performance.now();
     const channel = parseSiteChannelState(status, this.channel, now);
     const error = await this.readApplierError(findSiteChannelRow(status));
+    if (error?.isLockTimeout) {
+      // A reset would delete the relay log, which may be the only copy of a lost source's last transactions.
+      await this.session.batch(buildStartSiteApplierSql(await this.readWorkerCount()), QUERY_TIMEOUT_MS);
+      return this.readChannel(progress);
+    }
     this.channel = channel && progress.assess(channel, error, now);
     if (this.channel)
       this.commitTimes = updateSourceCommitTimes(

@@ -55,6 +55,7 @@ test("does not promote when a lagging link turns out to have missed changes", as
       if (isChanging) changes++;
       return Promise.resolve(0);
     },
+    endBlockingSessions: () => undefined,
     promote: () => Promise.resolve(void promotions++),
     onError: (error) => expect.unreachable(String(error)),
   });
@@ -64,4 +65,28 @@ test("does not promote when a lagging link turns out to have missed changes", as
   isChanging = false;
   await vi.advanceTimersByTimeAsync(11_000);
   expect(promotions).toBeGreaterThan(0);
+});
+
+test("ends blocking sessions only while the source is read-only and the cutover is requested", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  let source: ExternalServerState = { ...CLOSED, open: "the source to become read-only" };
+  let calls = 0;
+  const cutover = new MigrationCutover({
+    readSource: () => Promise.resolve(source),
+    countMissing: () => Promise.resolve(4),
+    endBlockingSessions: () => void calls++,
+    promote: () => expect.unreachable("transactions are missing"),
+    onError: (error) => expect.unreachable(String(error)),
+  });
+  cutover.requestFor(60_000);
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect(calls).toBe(0);
+  source = CLOSED;
+  await vi.advanceTimersByTimeAsync(5_000);
+  expect(calls).toBeGreaterThan(0);
+  cutover.requestFor(0);
+  calls = 0;
+  await vi.advanceTimersByTimeAsync(5_000);
+  expect(calls).toBe(0);
 });

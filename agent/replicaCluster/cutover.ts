@@ -78,6 +78,8 @@ const CATCH_UP = { limitMs: 3_000, pollMs: 25 };
 export interface CutoverDependencies {
   readSource(): Promise<ExternalServerState>;
   countMissing(gtids: string): Promise<number>;
+  /** Called repeatedly while the source accepts no writes, so that no reader prolongs the downtime. */
+  endBlockingSessions(): void;
   /** Queues the promotion, which runs only if `isRequested` is still true by then. */
   promote(isRequested: () => boolean, ignoresBacklog: boolean): Promise<void>;
   onError(error: unknown): void;
@@ -123,6 +125,7 @@ export class MigrationCutover {
     for (this.isWatching = true; isRequested(); await sleep(POLL_INTERVAL_MS)) {
       try {
         const state = await this.readQuietSource();
+        if (state && isRequested()) this.ports.endBlockingSessions();
         if (state && (await this.hasAppliedAllChanges(state)))
           await this.ports.promote(isRequested, state.lastChange !== undefined);
       } catch (error) {

@@ -69,7 +69,7 @@ export function findSiteCommandBlocker(
     kind === SITE_PHASE.paused || (command === WRITER_ACTION.pauseWrites && kind === SITE_PHASE.writer);
   if (isAllowed) return undefined;
   return {
-    [SITE_PHASE.writer]: "the cluster is accepting writes and has not paused them for a switchover",
+    [SITE_PHASE.writer]: "the cluster is the writer and has not paused writes for a switchover",
     [SITE_PHASE.transferring]: "the cluster is already switching over to the other cluster",
     [SITE_PHASE.replica]: "the cluster is a read-only replica cluster",
     [SITE_PHASE.rejoining]: "the other cluster was promoted by force",

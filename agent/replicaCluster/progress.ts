@@ -39,7 +39,12 @@ export class ReplicationProgress {
   private sourceError: string | undefined;
   private applierFailure: Failure | undefined;
   private receiverFailure:
-    | { readonly message: string; readonly knownGtids: GtidSet; readonly at: number }
+    | {
+        readonly message: string;
+        readonly isSourcePurged?: true;
+        readonly knownGtids: GtidSet;
+        readonly at: number;
+      }
     | undefined;
 
   constructor(private readonly startedAt: number) {}
@@ -78,8 +83,15 @@ export class ReplicationProgress {
       isCaughtUp: isHealthy && lagMs <= MAX_CAUGHT_UP_LAG_MS + channel.delayMs,
       lagMs: isHealthy || lagMs > 0 ? lagMs : undefined,
       problem,
-      ...(this.applierFailure && { hasApplierError: true, failedGtid: this.applierFailure.gtid }),
+      ...this.classifyFailures(),
       missingGtids: this.findMissing(channel),
+    };
+  }
+
+  private classifyFailures(): Partial<SiteChannelState> {
+    return {
+      ...(this.applierFailure && { hasApplierError: true, failedGtid: this.applierFailure.gtid }),
+      ...(this.receiverFailure?.isSourcePurged && { isSourcePurged: true }),
     };
   }
 
@@ -119,10 +131,14 @@ export class ReplicationProgress {
   }
 
   /** A receiver's error ends when something new arrives, or when the source confirms that nothing is missing. */
-  private trackReceiver({ problem, retrievedGtids, executedGtids }: SiteChannelState, now: number): void {
+  private trackReceiver(
+    { problem, isSourcePurged, retrievedGtids, executedGtids }: SiteChannelState,
+    now: number,
+  ): void {
     const knownGtids = unionGtidSets(retrievedGtids, executedGtids);
     const { receiverFailure: failure, lastSample } = this;
-    if (problem !== undefined) this.receiverFailure = { message: problem, knownGtids, at: now };
+    if (problem !== undefined)
+      this.receiverFailure = { message: problem, isSourcePurged, knownGtids, at: now };
     else if (failure) {
       const isComplete =
         lastSample && lastSample.at > failure.at && containsGtidSet(knownGtids, lastSample.gtids);

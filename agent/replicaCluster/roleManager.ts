@@ -23,6 +23,7 @@ import { closeMysqldToClients } from "../mysqld/clients/gate";
 import { stripGtidWhitespace, type MysqldServer } from "../mysqld/server";
 import { getMysqlErrorNumber, type MysqlSession } from "../mysqld/connections/session";
 import { waitForExecutedGtids } from "./awaitExecuted";
+import { BlockingSessionMonitor } from "./blockingSessions";
 import { RemoteClusterMonitor } from "./remoteCluster";
 import { buildSetReadOnlySql } from "../mysqld/sql";
 import { createSerialQueue } from "../runtime/serialQueue";
@@ -88,6 +89,7 @@ export class SiteRoleManager {
   private acceptSourceWrites = false;
   private skipper: FailedTransactionSkipper | undefined;
   private remoteCluster: RemoteClusterMonitor;
+  private blockingSessions: BlockingSessionMonitor;
   /** Serialises work, so that each task sees the phase that the previous one left. */
   private readonly enqueue = createSerialQueue();
   private isPolling = false;
@@ -98,7 +100,20 @@ export class SiteRoleManager {
   ) {
     this.channelManager = new SiteChannelManager(server);
     this.remoteCluster = new RemoteClusterMonitor(server);
+    this.blockingSessions = this.createBlockingSessionMonitor();
     setInterval(() => this.tick(), POLL_INTERVAL_MS).unref();
+  }
+
+  private createBlockingSessionMonitor(): BlockingSessionMonitor {
+    const monitor: BlockingSessionMonitor = new BlockingSessionMonitor(
+      this.server,
+      () =>
+        this.blockingSessions === monitor &&
+        this.hooks.openTerm() === this.term &&
+        this.phase !== undefined &&
+        isReplicaClusterPhase(this.phase),
+    );
+    return monitor;
   }
 
   get blocksWrites(): boolean {
@@ -112,7 +127,18 @@ export class SiteRoleManager {
     const problem = this.failback?.blocker ?? this.problem;
     const remoteStatus = server.sourceCluster?.isFar === true ? this.remoteCluster.remoteStatus : undefined;
     const clock = { now: performance.now(), wallClockMs: Date.now() };
-    const input = { phase, rows, channel, commitTimes, problem, archive, remoteStatus };
+    const { blocker, hasClosedMysqld: rejectsClients } = this.blockingSessions;
+    const input = {
+      phase,
+      rows,
+      channel,
+      commitTimes,
+      problem,
+      archive,
+      remoteStatus,
+      blocker,
+      rejectsClients,
+    };
     return buildSiteStatus(input, server, clock);
   }
 
@@ -144,6 +170,7 @@ export class SiteRoleManager {
     this.phase = this.term = this.problem = this.failback = this.cutover = this.skipper = undefined;
     this.channelManager = new SiteChannelManager(this.server);
     this.remoteCluster = new RemoteClusterMonitor(this.server);
+    this.blockingSessions = this.createBlockingSessionMonitor();
     this.rows = [];
   }
 
@@ -159,6 +186,7 @@ export class SiteRoleManager {
     if (request.do === "skip") return this.skipFailedTransaction(request);
     if (request.do === WRITER_ACTION.awaitRemote)
       return this.remoteCluster.waitForGtids(request.gtids, request.forMs);
+    if (request.do === WRITER_ACTION.forcePromotion) this.blockingSessions.startDisconnecting();
     return this.enqueue(async () => {
       this.phase ??= this.derivePhase();
       if (request.do === WRITER_ACTION.requestWriterRole) return this.requestPromotion(request.forMs);
@@ -205,6 +233,7 @@ export class SiteRoleManager {
   private tick(): void {
     const term = this.hooks.openTerm();
     if (term === undefined || term !== this.term) return;
+    this.blockingSessions.poll();
     // A source has a phase as soon as the controller has read its GTIDs, but no table to poll.
     if ((!this.blocksWrites && !isSourceOrReplicaCluster(this.server)) || this.isPolling) return;
     this.isPolling = true;
@@ -230,6 +259,7 @@ export class SiteRoleManager {
     const { server, hooks } = this;
     if (this.phase && isReplicaClusterPhase(this.phase)) await loadSiteDemotion(server);
     if (hooks.openTerm() === undefined) return;
+    await this.readmitReaders();
     this.rows = await readSiteWriterRows(this.session, QUERY_TIMEOUT_MS);
     // A leader without a phase opened as a cluster on its own, so clients can write.
     const before = this.phase ?? { kind: SITE_PHASE.writer };
@@ -245,6 +275,20 @@ export class SiteRoleManager {
     this.phase = phase;
     await this.runPhase(phase);
     if (server.sourceCluster?.isFar === true) await this.remoteCluster.grantReadAccess(this.session);
+  }
+
+  /** Reopens mysqld after a promotion that disconnected the readers and was then abandoned. */
+  private async readmitReaders(): Promise<void> {
+    const { blockingSessions } = this;
+    if (!blockingSessions.hasClosedMysqld || blockingSessions.isDisconnecting) return;
+    await this.admitClients([]);
+  }
+
+  private async admitClients(firstStatements: readonly string[]): Promise<void> {
+    await this.blockingSessions.reopenWith(async () => {
+      this.assertLeader();
+      await this.session.batch([...firstStatements, "SET GLOBAL offline_mode=OFF"], QUERY_TIMEOUT_MS);
+    });
   }
 
   private async runPhase({ kind: phase }: SiteRolePhase): Promise<void> {
@@ -371,6 +415,7 @@ export class SiteRoleManager {
     this.cutover ??= new MigrationCutover({
       readSource: () => queryExternalSource(this.server, { acceptSourceWrites: this.acceptSourceWrites }),
       countMissing: (gtids) => this.countMissing(gtids),
+      endBlockingSessions: () => this.blockingSessions.startDisconnecting(),
       promote: (isRequested, ignoresBacklog) => this.enqueue(() => promote(isRequested, ignoresBacklog)),
       onError: (error) =>
         this.server.options.log("cutover attempt failed; retrying", { error: getErrorMessage(error) }),
@@ -449,10 +494,8 @@ export class SiteRoleManager {
     const { server, session, hooks } = this;
     await this.channelManager.removeChannel();
     await hooks.beforeWritableChange(session, true);
-    this.assertLeader();
-    // A `blockWrites` that failed partway has left offline_mode on.
-    const statements = [buildSetReadOnlySql(server.isReadOnly), "SET GLOBAL offline_mode=OFF"];
-    await session.batch(statements, QUERY_TIMEOUT_MS);
+    // A `blockWrites` that failed partway has also left offline_mode on.
+    await this.admitClients([buildSetReadOnlySql(server.isReadOnly)]);
     this.phase = { kind: SITE_PHASE.writer };
     server.options.log("this cluster is now the writable cluster", {});
     hooks.onWritableChange(true);

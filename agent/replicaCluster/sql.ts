@@ -142,8 +142,11 @@ export function buildStartSiteChannelSql(
 export const buildSetSiteDelaySql = (delayMs: number, workers: number): string[] => [
   `STOP REPLICA SQL_THREAD ${ON_CHANNEL}`,
   `CHANGE REPLICATION SOURCE TO SOURCE_DELAY=${toSourceDelaySeconds(delayMs)} ${ON_CHANNEL}`,
-  ...withWorkers(`START REPLICA SQL_THREAD ${ON_CHANNEL}`, workers),
+  ...buildStartSiteApplierSql(workers),
 ];
+
+export const buildStartSiteApplierSql = (workers: number): string[] =>
+  withWorkers(`START REPLICA SQL_THREAD ${ON_CHANNEL}`, workers);
 
 /** An applier reads replica_parallel_workers only when it starts. */
 const withWorkers = (start: string, workers: number): string[] => [

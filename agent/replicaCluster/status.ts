@@ -26,6 +26,8 @@ export interface SiteStatusInput {
   readonly problem: string | undefined;
   readonly archive?: SiteReplicationStatus["archive"];
   readonly remoteStatus?: SiteReplicationStatus["far"];
+  readonly blocker?: SiteReplicationStatus["blocker"];
+  readonly rejectsClients?: boolean;
 }
 
 export function buildSiteStatus(
@@ -65,6 +67,8 @@ function buildReplicaStatus(
     backlog: channel?.backlog,
     problem: problem ?? channel?.problem,
     ...(channel && describeGap(channel)),
+    ...(input.blocker && { blocker: input.blocker }),
+    ...(input.rejectsClients === true && { rejectsClients: true }),
     silentMs: Math.round(now - commitTimes.lastArrivalAt),
     hasUntil: until,
     ...(archive && { archive: { until } }),
@@ -74,10 +78,12 @@ function buildReplicaStatus(
 const describeGap = ({
   hasApplierError,
   failedGtid,
+  isSourcePurged,
   missingGtids,
 }: SiteChannelState): Partial<SiteReplicationStatus> => ({
   hasApplierError,
   failedGtid,
+  isSourcePurged,
   missingGtids: missingGtids?.size ? formatGtidSet(missingGtids) : undefined,
 });
 

@@ -19,6 +19,7 @@ import {
   type InferMessage,
   uuidSchema,
 } from "./schema";
+import { ROOT_BLOCKER_SCHEMA } from "./sessions";
 
 /** The other cluster has taken, or is about to take, the writer role by forced promotion. */
 export const DEMOTION_NOTICE_SCHEMA = objectSchema({ epoch: countSchema, writer: uuidSchema });
@@ -187,6 +188,13 @@ export const SITE_PHASE = {
   unconfirmed: "unconfirmed",
 } as const;
 
+/** Checks whether an open primary rejects client writes, because of its site's role or `spec.readOnly`. */
+export const isReadOnlyPrimary = (primary: {
+  readonly site?: { readonly phase: string } | undefined;
+  readonly refusesWrites?: boolean | undefined;
+}): boolean =>
+  primary.refusesWrites === true || (primary.site?.phase ?? SITE_PHASE.writer) !== SITE_PHASE.writer;
+
 /** The leader's report on replication between the clusters. */
 export const SITE_STATUS_SCHEMA = objectSchema({
   /** A value of `SITE_PHASE`, or one that a later release adds. */
@@ -209,6 +217,12 @@ export const SITE_STATUS_SCHEMA = objectSchema({
   hasApplierError: maybe(booleanSchema),
   /** That transaction's GTID, if known. */
   failedGtid: maybe(gtidSetSchema),
+  /** The problem is that the source has purged binary logs that this cluster needs. Since 0.6.0. */
+  isSourcePurged: maybe(booleanSchema),
+  /** The session whose lock replication is waiting for. Since 0.6.0. */
+  blocker: maybe(ROOT_BLOCKER_SCHEMA),
+  /** The leader rejects clients, because their locks delayed a promotion. Since 0.6.0. */
+  rejectsClients: maybe(booleanSchema),
   /** Transactions that the source is known to have and this cluster lacks. */
   missingGtids: maybe(gtidSetSchema),
   /** How long this leader has observed nothing arriving through the link. */

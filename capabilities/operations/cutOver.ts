@@ -18,6 +18,7 @@ import {
 } from "../../api/wire/site";
 import { formatCount } from "../../utils/formatCount";
 import type { ReconcileContext } from "../core/reconciler/context";
+import { describeBlockingSession } from "../core/lookups/siteAdvice";
 import { SOURCE_WATCH_HOURS, startSourceWatch } from "../backup/jobs/sourceWatch";
 import {
   abbreviateGtidSet,
@@ -39,6 +40,7 @@ import {
   type OperationSituation,
 } from "./decision";
 import { describePossibleDataLoss } from "./lostSite";
+import { addBlockingSession, describePromotedCluster } from "./promoteMessages";
 import {
   type StepPhase,
   MAX_STEP_MESSAGE_LENGTH,
@@ -127,7 +129,7 @@ async function finishCutover(context: ReconcileContext, cutover: CutoverContext)
   const risk = getRecordedRisk(situation);
   const label = situation.operation.spec.promote?.mode === "forced" ? "Possible data loss" : "Warning";
   const result = [
-    `Promoted ${context.name}: it now accepts writes and no longer replicates from ${getSourceName(situation)}. Keep that server read-only. To be able to fail back, make it replicate from this cluster now (docs/migration.md).`,
+    `Promoted ${context.name}: ${describePromotedCluster(situation)} and no longer replicates from ${getSourceName(situation)}. Keep that server read-only. To be able to fail back, make it replicate from this cluster now (docs/migration.md).`,
     ...watch,
     ...(risk === undefined ? [] : [`${label}: ${risk}`]),
   ];
@@ -176,7 +178,7 @@ async function executeEffect(effect: Exclude<Effect, "finish">, cutover: Cutover
   // An agent of an earlier release does not pass the consent on to the link.
   const isAgentOld = acceptSourceWrites === true && outside !== undefined && outside.bypassers === undefined;
   return {
-    ...waitFor(describeWait(response, situation), warning),
+    ...waitFor(addBlockingSession(describeWait(response, situation), situation), warning),
     ...(isAgentOld && { needsCurrentAgents: true }),
   };
 }
@@ -222,10 +224,16 @@ async function checkReadiness({ situation, sendToPrimary }: CutoverContext): Pro
     forMs: CATCH_UP_MS,
   });
   const problem = status.problem ?? before.problem;
+  const { cluster, members } = situation;
+  const blocker = describeBlockingSession(
+    cluster.metadata,
+    members.leader && { ...members.leader, site: status },
+  );
   const problems = [
     ...(problem === undefined ? [] : [`Replication is not running: ${problem}.`]),
     ...describeUnread(outside),
     ...describeMissing(gtids, executed),
+    ...(blocker === undefined ? [] : [`${blocker}.`]),
     ...obstacles,
   ];
   if (problems.length > 0)

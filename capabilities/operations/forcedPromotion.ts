@@ -36,6 +36,7 @@ import {
   findForcedPromotionRejection,
   type SourceClusterState,
 } from "./lostSite";
+import { addBlockingSession, describePromotedCluster } from "./promoteMessages";
 import type { StepPhase, OperationStatus, OperationStepState } from "./status";
 import { findCompetingWriter } from "./thirdWriter";
 import { SITE_PHASE, WRITER_ACTION } from "../../api/wire/site";
@@ -86,7 +87,8 @@ export const forcedPromotionProcedure: OperationProcedure<Facts, Effect> = {
     if (!members.leader) return { waitsFor: "this cluster to have a primary" };
     if (!isReplicaPhase(phase) || writer === undefined || source === "")
       return {
-        waitsFor: "this cluster to become a replica (it already accepts writes, or has never replicated)",
+        waitsFor:
+          "this cluster to become a replica (it is the writer, its role is not confirmed, or it has never replicated)",
       };
     const known = [cluster, sourceState.cluster].map((one) => (one && readForcedDemotion(one)?.epoch) ?? 0);
     const sourceEpochs = [
@@ -163,7 +165,7 @@ function decideTakeover(situation: PromotionSituation): OperationDecision<Effect
     return { steps: buildSteps("Succeeded", "Running", loss), effect: "takeOver" };
   const { name, namespace } = situation.cluster.metadata;
   const finalOutcome = buildSucceededOutcome(
-    `Promoted ${namespace}/${name}: it now accepts writes. Possible data loss: ${loss ?? ""}`,
+    `Promoted ${namespace}/${name}: ${describePromotedCluster(situation)}. Possible data loss: ${loss ?? ""}`,
   );
   return { steps: buildSteps("Succeeded", "Succeeded", loss), effect: "swapRoles", finalOutcome };
 }
@@ -177,7 +179,7 @@ async function executeTakeover(
   const epoch = getTakeoverEpoch(situation);
   const waitFor = (waitsFor: string): OperationDecision<Effect> => ({
     steps: buildSteps("Succeeded", "Running", getRecordedLoss(situation)),
-    waitsFor,
+    waitsFor: addBlockingSession(waitsFor, situation),
   });
   const reject = (reason: string): OperationDecision<Effect> => ({
     steps: buildSteps("Succeeded", "Failed", getRecordedLoss(situation)),

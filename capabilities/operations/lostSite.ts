@@ -6,7 +6,7 @@ import { listDeclaredMembers } from "../../api/kinds/members";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { countGtids, parseGtidSet, subtractGtidSet } from "../../api/mysql/gtid";
 import { parseRemoteSourceName } from "../../api/kinds/externalSource";
-import { SITE_PHASE, WRITER_ACTION, type WriterRoleResponse } from "../../api/wire/site";
+import { isReadOnlyPrimary, SITE_PHASE, WRITER_ACTION, type WriterRoleResponse } from "../../api/wire/site";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { formatCount } from "../../utils/formatCount";
 import { listWritablePrimaries } from "../core/cluster/members/leadership";
@@ -85,7 +85,7 @@ export function findForcedPromotionRejection(
   const phase = primary?.site?.phase ?? SITE_PHASE.writer;
   return primary === undefined || isReplicaPhase(phase) || phase === SITE_PHASE.unconfirmed
     ? undefined
-    : `${sourceName} is reachable, and its primary ${primary.name} accepts writes. Use a planned promotion, which loses no data, or stop ${sourceName} first.`;
+    : `${sourceName} is reachable, and its primary ${primary.name} ${isReadOnlyPrimary(primary) ? "is running" : "accepts writes"}. Use a planned promotion, which loses no data, or stop ${sourceName} first.`;
 }
 
 const findRemoteRejection = (response: SourceClusterState["remoteResponse"]): string | undefined =>

@@ -23,6 +23,7 @@ import {
 } from "./decision";
 import { remotePromotionProcedure, isRemotePromotion } from "./remotePromotion";
 import { migrationCutoverProcedure, isMigrationCutover } from "./cutOver";
+import { addBlockingSession, describePromotedCluster } from "./promoteMessages";
 import type { StepPhase, OperationStatus, OperationStepState } from "./status";
 import { isPromotionCheck, promotionCheckProcedure } from "./promotionCheck";
 import { isForcedPromotion, forcedPromotionProcedure } from "./forcedPromotion";
@@ -108,11 +109,14 @@ const plannedPromotionProcedure: OperationProcedure<Facts, MoveReplicaOf> = {
     const source = getSourceClusterName(situation);
     if (!acceptsWrites(situation)) {
       const reason = situation.sourceMessage === undefined ? "" : `. ${situation.sourceMessage}`;
-      return { steps: buildSteps("Succeeded", "Running"), waitsFor: `${source} to switch over${reason}` };
+      return {
+        steps: buildSteps("Succeeded", "Running"),
+        waitsFor: addBlockingSession(`${source} to switch over${reason}`, situation),
+      };
     }
     const { name, namespace } = situation.cluster.metadata;
     const finalOutcome = buildSucceededOutcome(
-      `Promoted ${namespace}/${name}: it now accepts writes, and ${source} replicates from it.`,
+      `Promoted ${namespace}/${name}: ${describePromotedCluster(situation)}, and ${source} replicates from it.`,
     );
     return { steps: buildSteps("Succeeded", "Succeeded"), finalOutcome };
   },

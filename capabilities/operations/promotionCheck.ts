@@ -65,7 +65,7 @@ export const promotionCheckProcedure: OperationProcedure<Facts, never> = {
       return {
         steps: buildStep("Skipped"),
         finalOutcome: buildRefusedOutcome(
-          `${name} already accepts writes. Check its replica cluster instead.`,
+          `${name} is already the writer. Check its replica cluster instead.`,
         ),
       };
     const problems = [

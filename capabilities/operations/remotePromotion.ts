@@ -13,6 +13,7 @@ import {
   buildSucceededOutcome,
   type OperationProcedure,
 } from "./decision";
+import { addBlockingSession, describePromotedCluster } from "./promoteMessages";
 import type { StepPhase, OperationStatus, OperationStepState } from "./status";
 
 /** The key in `status.before` for the remote cluster's name. */
@@ -41,12 +42,16 @@ export const remotePromotionProcedure: OperationProcedure<object, "request" | "s
       return {
         steps: buildStep("Succeeded"),
         finalOutcome: buildSucceededOutcome(
-          `Promoted ${namespace}/${name}: it now accepts writes, and ${source} replicates from it.`,
+          `Promoted ${namespace}/${name}: ${describePromotedCluster(situation)}, and ${source} replicates from it.`,
         ),
       };
     const hint =
       "On that cluster, spec.replicaOf must refer to this cluster, and status.replicaOf shows the progress";
-    return { steps: buildStep("Running"), effect: "request", waitsFor: `${source} to switch over. ${hint}` };
+    return {
+      steps: buildStep("Running"),
+      effect: "request",
+      waitsFor: addBlockingSession(`${source} to switch over. ${hint}`, situation),
+    };
   },
   canEndImmediately: () => true, // The request expires automatically.
   cancel: (situation) =>
@@ -58,7 +63,8 @@ export const remotePromotionProcedure: OperationProcedure<object, "request" | "s
           finalOutcome: buildCancelledOutcome("Cancelled. The switchover request was withdrawn."),
         },
   onTimeout: () => ({ effect: "stop" }),
-  async applyEffect(context, { members: { leader } }, effect) {
+  async applyEffect(context, situation, effect) {
+    const { leader } = situation.members;
     const primary = leader && createOwnPrimaryClient(context, leader.name);
     try {
       await primary?.order({
@@ -70,7 +76,10 @@ export const remotePromotionProcedure: OperationProcedure<object, "request" | "s
       return effect === "request"
         ? {
             steps: buildStep("Running"),
-            waitsFor: `the primary to accept the request: ${getErrorMessage(error)}`,
+            waitsFor: addBlockingSession(
+              `the primary to accept the request: ${getErrorMessage(error)}`,
+              situation,
+            ),
           }
         : undefined;
     }

@@ -41,7 +41,7 @@ beforeEach(async () => {
 });
 
 test("the Stalled condition gives the command that skips the transaction", () => {
-  expect(harness.condition("Stalled").message).toContain(`kubectl porpoise skip CLUSTER ${gtid}`);
+  expect(harness.condition("Stalled").message).toContain(`kubectl porpoise skip shop -n retail ${gtid}`);
 });
 
 test("the agents are told which tables are excluded", () => {

@@ -2,6 +2,7 @@
  * The stop and start operations set spec.stopped and wait for it to take effect. On failure they revert the
  * field (architecture.md, The API), unless that would stop a cluster that is accepting writes.
  */
+import { isReadOnlyPrimary } from "../../api/wire/site";
 import { isStopRequested } from "../core/cluster/cluster";
 import { formatTermPhrase } from "../core/cluster/members/leadership";
 import { decideNextStopStep, buildStopRequest } from "../core/cluster/lifecycle/stopOrder";
@@ -51,7 +52,9 @@ function createProcedure(stopped: boolean): OperationProcedure<object, WriteStop
     if (waitsFor !== undefined) return { steps: steps("Succeeded", "Running"), waitsFor };
     const { writer } = situation.members;
     const primaryNote =
-      writer === undefined ? "" : `: ${writer.name} accepts writes ${formatTermPhrase(writer)}`;
+      writer === undefined
+        ? ""
+        : `: ${writer.name} ${isReadOnlyPrimary(writer) ? "is the read-only primary" : "accepts writes"} ${formatTermPhrase(writer)}`;
     const result = stopped
       ? "Stopped the cluster. Its pods were deleted, and its volumes are kept."
       : `Started the cluster${primaryNote}.`;

@@ -35,7 +35,11 @@ function describeTree(tree: readonly Session[]): RootBlocker | undefined {
     ({ waitsFor, isProtected }) => waitsFor !== undefined && waitsFor !== USER_LOCK && !isProtected,
   );
   if (root === undefined || !waiters.some(({ seconds }) => seconds >= MIN_WAIT_SECONDS)) return undefined;
-  const waiting = waiters.length;
+  return describeRootBlocker(root, first, waiters.length);
+}
+
+/** `first` is a session that waits for `root`. */
+export function describeRootBlocker(root: Session, first: Session | undefined, waiting: number): RootBlocker {
   if (root.waitsFor !== undefined && root.blockedBy === undefined) {
     const description = `${root.waitsFor} whose holder is unknown, for example a prepared XA transaction`;
     return { waiting, description };

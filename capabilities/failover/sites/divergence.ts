@@ -5,6 +5,7 @@
 import { countGtids, filterGtidSet, parseGtidSet, subtractGtidSet } from "../../../api/mysql/gtid";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { formatCount } from "../../../utils/formatCount";
+import { formatCloneAgainAdvice } from "../../core/lookups/siteAdvice";
 import type { ReconcileContext } from "../../core/reconciler/context";
 import type { ObservedClusterState } from "../../core/reconciler/observed";
 import { abbreviateGtidSet, READ_SITE_STATE, type SitePrimaryClient } from "../../core/lookups/siteClients";
@@ -15,7 +16,7 @@ import { SITE_PHASE } from "../../../api/wire/site";
 const MAX_SOURCE_SILENCE_MS = 10_000;
 
 /**
- * Describes the divergence and its remedy, or returns undefined if there is none. The source is read after
+ * Describes the divergence, or returns undefined if there is none. The source is read after
  * the replica, so a transaction that was committed in between cannot look like a lost one.
  */
 export async function findSiteDivergence(
@@ -26,7 +27,7 @@ export async function findSiteDivergence(
   const extra = subtractGtidSet(parseGtidSet(replicaGtids), parseGtidSet(gtids));
   const lost = filterGtidSet(extra, (uuid) => clusterUuids.includes(uuid));
   if (lost.size === 0) return undefined;
-  return `the replica cluster has ${formatCount(countGtids(lost), "transaction")} that its source has lost (${abbreviateGtidSet(lost)}). Save the rows you need, then copy the source again with a MySQLRestore that has followed: true`;
+  return `the replica cluster has ${formatCount(countGtids(lost), "transaction")} that its source has lost (${abbreviateGtidSet(lost)})`;
 }
 
 export async function checkSiteDivergence(
@@ -39,5 +40,9 @@ export async function checkSiteDivergence(
   if (site.problem !== undefined || site.archive || (site.silentMs ?? 0) > MAX_SOURCE_SILENCE_MS) return {};
   const source = await findPeerSiteLeader(context, name);
   const divergence = source && (await findSiteDivergence(executed, source).catch(() => undefined));
-  return divergence === undefined ? {} : { siteProblem: `The clusters have diverged: ${divergence}.` };
+  return divergence === undefined
+    ? {}
+    : {
+        siteProblem: `The clusters have diverged: ${divergence}. Save the rows that you need, then ${formatCloneAgainAdvice(context)}.`,
+      };
 }

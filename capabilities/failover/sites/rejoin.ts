@@ -83,7 +83,10 @@ async function cloneFromWriter(
   if (!restore) await kube.create({ ...kind, metadata: { name, namespace }, spec } as KubeObject);
   const { phase, conditions = [] } = restore?.status ?? {};
   const progress = conditions.find(({ type }) => type === "Complete")?.message ?? "";
-  const state = phase === "Failed" ? "has failed. Delete it to retry" : "is cloning the promoted cluster";
+  const state =
+    phase === "Failed"
+      ? `has failed. Run "kubectl delete mysqlrestore ${name} -n ${namespace}" to retry`
+      : "is cloning the promoted cluster";
   const cause = members.leader?.site?.problem ?? "this cluster cannot rejoin with its own data";
   return `MySQLRestore ${name} ${state}. ${progress} Reason for the clone: ${cause}.`;
 }

@@ -108,7 +108,7 @@ describe("a cluster that is re-created on its volumes with replicaOf", () => {
     expect(harness.agents.requests).not.toContain("reopen shop-0");
     expect(replicaStatus()).toMatchObject({
       state: "Stalled",
-      message: expect.stringContaining("followed: true"),
+      message: expect.stringContaining("--from-source"),
     });
   });
 });

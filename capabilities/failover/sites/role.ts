@@ -11,6 +11,7 @@ import {
   type DemotionNotice,
   type SiteReplicationStatus,
 } from "../../../api/wire/site";
+import { formatCloneAgainAdvice } from "../../core/lookups/siteAdvice";
 import type { ReconcileContext } from "../../core/reconciler/context";
 import type { ObservedClusterState } from "../../core/reconciler/observed";
 import {
@@ -58,7 +59,7 @@ export async function establishSiteRole(
       return { siteSwitchoverWait: `${name} was promoted by force. This cluster is becoming its replica.` };
     case "outdated":
       return {
-        siteProblem: `This cluster is read-only because its data are older than, or unrelated to, those of ${name}. Replace them with a MySQLRestore that has followed: true.`,
+        siteProblem: `This cluster is read-only because its data are older than, or unrelated to, those of ${name}. Save the rows that you need, then ${formatCloneAgainAdvice(context)}.`,
       };
     case "unknown":
       return {

@@ -3,7 +3,13 @@
  * (agent/replicaCluster/interleavings.test.ts), and the controller may exit after any step. Until the site row names
  * the new writer, the old writer reopens automatically. After that, the new writer opens automatically.
  */
-import { formatGtidSet, parseGtidSet, subtractGtidSet, type GtidSet } from "../../../api/mysql/gtid";
+import {
+  countGtids,
+  formatGtidSet,
+  parseGtidSet,
+  subtractGtidSet,
+  type GtidSet,
+} from "../../../api/mysql/gtid";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import { formatCount } from "../../../utils/formatCount";
 import { READ_SITE_STATE, type SitePrimaryClient } from "../../core/lookups/siteClients";
@@ -14,6 +20,8 @@ export type SiteSwitchoverResult =
   | { readonly kind: "done" }
   /** The target lags too much, so writes were not paused. */
   | { readonly kind: "behind"; readonly missingTransactions: number; readonly isCatchingUp: boolean }
+  /** The target applied nothing during the checks, so the write load is not the cause of its lag. */
+  | { readonly kind: "stuck"; readonly missingTransactions: number }
   /** The switchover was aborted, and the old writer accepts writes. `reason` is a complete clause. */
   | { readonly kind: "aborted"; readonly reason: string }
   /** The target may have been named as the writer, and opens as soon as it has replicated that change. */
@@ -92,6 +100,7 @@ async function checkTargetLag(
   to: SitePrimaryClient,
 ): Promise<SiteSwitchoverResult | undefined> {
   const missingCounts: number[] = [];
+  const appliedCounts: number[] = [];
   for (let attempt = 0; attempt < MAX_LAG_CHECKS; attempt++) {
     const { gtids } = await from.order(READ_SITE_STATE);
     const {
@@ -104,13 +113,19 @@ async function checkTargetLag(
       throw new Error(`the target is not replicating (its site phase is "${status.phase}")`);
     if (missing === 0) {
       const divergence = await findSiteDivergence(executed, from);
-      if (divergence !== undefined) throw new Error(divergence);
+      if (divergence !== undefined)
+        throw new Error(
+          `${divergence}. Save the rows that you need, then run kubectl porpoise restore --from-source on the replica cluster`,
+        );
       return markPurgedGtidsExecuted(from, subtractGtidSet(parseGtidSet(purged), parseGtidSet(gtids)));
     }
     if (status.problem !== undefined) throw new Error(status.problem);
+    if (status.blocker) return { kind: "stuck", missingTransactions: missing };
     missingCounts.push(missing);
+    appliedCounts.push(countGtids(parseGtidSet(gtids)) - missing);
   }
   const [first = 0, last = 0] = [missingCounts[0], missingCounts.at(-1)];
+  if (new Set(appliedCounts).size === 1) return { kind: "stuck", missingTransactions: last };
   return { kind: "behind", missingTransactions: last, isCatchingUp: last < first };
 }
 
@@ -140,10 +155,12 @@ export function describeIncompleteSiteSwitchover(
   if (outcome.kind === "unconfirmed")
     return `${target} may already be the writer, but the switchover is not confirmed: ${outcome.reason}.`;
   if (outcome.kind === "aborted") return `Cannot switch over to ${target} yet: ${outcome.reason}.`;
-  const { missingTransactions, isCatchingUp } = outcome;
+  const lag = `${target} is ${formatCount(outcome.missingTransactions, "transaction")} behind`;
+  if (outcome.kind === "stuck")
+    return `${lag}, and is waiting for a lock or applying a long transaction. Its status.replicaOf.message names any session that blocks it.`;
   const condition = `The switchover starts when it can catch up within ${MAX_SITE_SWITCHOVER_LAG_MS / 1_000} s.`;
-  const trend = isCatchingUp
+  const trend = outcome.isCatchingUp
     ? "The lag is decreasing."
     : "The lag is not decreasing, so reduce the write load temporarily.";
-  return `${target} is ${formatCount(missingTransactions, "transaction")} behind. ${condition} ${trend}`;
+  return `${lag}. ${condition} ${trend}`;
 }

@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, test } from "vitest";
 import type { WriterRoleResponse, WriterRoleRequest, SiteReplicationStatus } from "../../../api/wire/site";
 import type { SitePrimaryClient } from "../../core/lookups/siteClients";
 import { advanceSiteRejoin } from "./rejoinProtocol";
-import { switchOverSites } from "./siteSwitchover";
+import { describeIncompleteSiteSwitchover, switchOverSites } from "./siteSwitchover";
 
 const FOLLOWS: SiteReplicationStatus = { phase: "follows", epoch: 0, writer: "a", isCurrent: true, lagMs: 0 };
 const WRITES: SiteReplicationStatus = { phase: "writes", epoch: 0 };
@@ -50,6 +50,16 @@ describe("a switchover between sites", () => {
     expect(await run()).toEqual({ kind: "behind", missingTransactions: 7, isCatchingUp: true });
     missing = [7, 8, 9];
     expect(await run()).toEqual({ kind: "behind", missingTransactions: 9, isCatchingUp: false });
+    expect(requests).not.toContain("from close");
+  });
+
+  test("does not blame the write load if the target applies nothing", async () => {
+    missing = [4, 4, 4];
+    const result = await run();
+    expect(result).toEqual({ kind: "stuck", missingTransactions: 4 });
+    expect(describeIncompleteSiteSwitchover(result, "west")).toMatch(
+      /^west is 4 transactions behind, and is waiting for a lock/,
+    );
     expect(requests).not.toContain("from close");
   });
 

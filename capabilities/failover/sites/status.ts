@@ -10,6 +10,7 @@ import { getReplicaClusterDelayMs } from "../../../api/kinds/siteDelay";
 import { countGtids, parseGtidSet, subtractGtidSet } from "../../../api/mysql/gtid";
 import { SITE_PHASE, type SiteReplicationStatus } from "../../../api/wire/site";
 import { formatCount } from "../../../utils/formatCount";
+import { describeBlockingSession, formatCloneAgainAdvice } from "../../core/lookups/siteAdvice";
 import { getMaxReplicaLagMs } from "../../core/cluster/cluster";
 import {
   falseCondition,
@@ -32,7 +33,7 @@ export function buildReplicaClusterStatus(facts: ClusterStatusContext): Partial<
   const source = getSourceName(facts);
   const { sourceMismatch } = facts.observed.secretProblems ?? {};
   const message = hasJustTakenOver(facts)
-    ? "This cluster was promoted by force and accepts writes."
+    ? `This cluster was promoted by force and ${describeWriterRole(facts)}.`
     : buildMessage(facts, missing);
   return {
     replicaOf: {
@@ -137,7 +138,8 @@ function countMissingTransactions({ cluster, members, observed }: ClusterStatusC
 function buildMessage(facts: ClusterStatusContext, missing: number): string | undefined {
   const { cluster, members, observed } = facts;
   const { phase, problem } = members.leader?.site ?? {};
-  const reported = describeBlocker(observed) ?? describeLinkStart(facts) ?? problem;
+  const reported =
+    describeBlocker(observed) ?? describeLinkStart(facts) ?? problem ?? describeLockWait(facts);
   if (reported !== undefined) return reported;
   if (phase === SITE_PHASE.rejoining)
     return `Discarding the transactions that ${getSourceName(facts)} does not have, in order to rejoin as its replica.`;
@@ -158,6 +160,14 @@ function describeBlocker({
   return bootstrapProgress?.message ?? siteProblem ?? siteSwitchoverWait;
 }
 
+const describeWriterRole = ({ cluster }: ClusterStatusContext): string =>
+  cluster.spec.readOnly ? "is the source cluster" : "accepts writes";
+
+function describeLockWait({ cluster, members }: ClusterStatusContext): string | undefined {
+  const blocker = describeBlockingSession(cluster.metadata, members.leader);
+  return blocker && `${blocker}.`;
+}
+
 function describeWriter(facts: ClusterStatusContext): string | undefined {
   const { spec } = facts.cluster;
   if (replicatesFromExternalServer(spec) || replicatesFromArchive(spec))
@@ -165,7 +175,7 @@ function describeWriter(facts: ClusterStatusContext): string | undefined {
   if (!replicatesFromRemoteCluster(spec)) return undefined;
   const { problem } = facts.members.leader?.site?.far ?? {};
   const unknown = problem === undefined ? "" : ` The state of that cluster is unknown: ${problem}.`;
-  return `This cluster accepts writes until ${getSourceName(facts)} is promoted.${unknown}`;
+  return `This cluster ${describeWriterRole(facts)} until ${getSourceName(facts)} is promoted.${unknown}`;
 }
 
 function describeReplica(facts: ClusterStatusContext, missing: number): string | undefined {
@@ -195,7 +205,18 @@ export function buildReplicaClusterConditions(facts: ClusterStatusContext): read
     return [falseCondition("Replicating", "Broken", siteProblem)];
   if (localStatus?.phase !== SITE_PHASE.replica && localStatus?.phase !== SITE_PHASE.rejoining) return [];
   const source = getSourceName(facts) ?? "the other cluster";
-  if (localStatus.problem !== undefined) return reportProblem(facts, localStatus, source);
+  return localStatus.problem === undefined
+    ? reportLagging(facts, localStatus, source)
+    : reportProblem(facts, localStatus, source);
+}
+
+function reportLagging(
+  facts: ClusterStatusContext,
+  localStatus: SiteReplicationStatus,
+  source: string,
+): readonly ConditionFinding[] {
+  const lockWait = describeLockWait(facts);
+  if (lockWait !== undefined) return [falseCondition("Replicating", "Lagging", lockWait)];
   const { lagMs = 0 } = localStatus;
   return lagMs >
     getMaxReplicaLagMs(facts.cluster) +
@@ -218,21 +239,38 @@ function reportProblem(
 ): readonly ConditionFinding[] {
   const linkStart = describeLinkStart(facts);
   if (linkStart !== undefined) return [falseCondition("Replicating", "Restarting", linkStart)];
-  return [
-    falseCondition("Replicating", "Broken", `Not replicating from ${source}: ${localStatus.problem}.`),
-    ...reportApplierError(localStatus, source),
-  ];
+  const cause = `${localStatus.problem}. ${describeRemedy(facts, localStatus, source)}`.trim();
+  const broken = falseCondition("Replicating", "Broken", `Not replicating from ${source}: ${cause}`);
+  return localStatus.hasApplierError === true
+    ? [broken, stalledCondition("Broken", `Replication from ${source} has stopped: ${cause}`)]
+    : [broken];
 }
 
-function reportApplierError(
-  { hasApplierError, problem, failedGtid }: SiteReplicationStatus,
+function describeRemedy(
+  facts: ClusterStatusContext,
+  { phase, hasApplierError, failedGtid, isSourcePurged }: SiteReplicationStatus,
   source: string,
-): readonly ConditionFinding[] {
-  if (hasApplierError !== true) return [];
-  const alternative =
-    failedGtid !== undefined && isExternalSourceName(source)
-      ? `skip or replace it: kubectl porpoise skip CLUSTER ${failedGtid} [--replace-with=SQL]`
-      : "create this cluster again from a new copy.";
-  const remedy = `The primary's log has the full error. Remove the cause (the transaction is retried at least once a minute), or ${alternative}`;
-  return [stalledCondition("Broken", `Replication from ${source} has stopped: ${problem}. ${remedy}`)];
+): string {
+  const { metadata } = facts.cluster;
+  const target = `${metadata.name} -n ${metadata.namespace}`;
+  if (hasApplierError === true) {
+    const alternative =
+      failedGtid !== undefined && isExternalSourceName(source)
+        ? `run "kubectl porpoise skip ${target} ${failedGtid}", which leaves its changes out unless you add --replace-with=SQL`
+        : describeNewCopy(facts, source);
+    return `The primary's log has the full error. Remove the cause (the transaction is retried at least once a minute), or ${alternative}.`;
+  }
+  if (isSourcePurged === true)
+    return `If this lasts for more than a minute, ${describeNewCopy(facts, source)}.`;
+  // These waits have their own remedies, such as the clone that ends a rejoin.
+  const wait = describeBlocker(facts.observed) ?? describeLockWait(facts);
+  if (phase === SITE_PHASE.rejoining) return wait ?? "";
+  return `${wait ?? "Replication resumes when the source is available."} If the source is lost, run "kubectl porpoise promote ${target} --forced" to see what a promotion would lose.`;
+}
+
+/** Neither an external server nor an archive can be cloned in place. */
+function describeNewCopy({ cluster: { metadata, spec } }: ClusterStatusContext, source: string): string {
+  return isExternalSourceName(source) || replicatesFromArchive(spec)
+    ? "apply this cluster's manifest under another name, which copies the source again, and then delete this cluster"
+    : formatCloneAgainAdvice(metadata);
 }
