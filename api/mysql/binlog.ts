@@ -143,7 +143,8 @@ const TIMESTAMPS_OFFSET = 42;
 /** This bit is set in the immediate commit timestamp if the original commit timestamp follows. */
 const ORIGINAL_FOLLOWS = 0x80;
 
-function parseTimeAndLength(body: Buffer): Omit<TransactionHeader, "gtid"> {
+/** `body` is that of an untagged GTID event. */
+export function parseTimeAndLength(body: Buffer): Omit<TransactionHeader, "gtid"> {
   const hasOriginal = (body.readUInt8(TIMESTAMPS_OFFSET + 6) & ORIGINAL_FOLLOWS) !== 0;
   const at = hasOriginal ? TIMESTAMPS_OFFSET + 7 : TIMESTAMPS_OFFSET;
   const committedMicros = body.readUIntLE(at, 4) + body.readUIntLE(at + 4, 3) * 2 ** 32;
