@@ -261,6 +261,7 @@ spec:
                 sourceVolumeDeleted: { type: boolean, description: "True if the volume that the snapshot was taken from has been deleted. Some storage drivers cannot restore such a snapshot." }
                 noSnapshot: { type: string, maxLength: 1024, description: "Reason why a backup with method snapshot fell back to clone." }
                 source: { type: string, maxLength: 64, description: "Instance that was backed up, such as shop-2." }
+                sourceUuid: { type: string, maxLength: 64, description: "Server UUID of that instance when the backup started." }
                 failures: { type: integer, format: int32, description: "Number of failed attempts." }
                 retryAt: { type: string, format: date-time, description: "Time of the next attempt." }
                 startTime: { type: string, format: date-time, description: "Start time." }

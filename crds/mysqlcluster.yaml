@@ -3245,6 +3245,7 @@ spec:
                         maxLength: 64
                         description: Waiting, Removing or Rebuilding. Any other value is the reason why the member is not replaced.
                       message: { type: string, maxLength: 1024, description: "The progress, or the cause and the action to take." }
+                      donor: { type: string, maxLength: 64, description: "The verified instance from which a corrupt member is cloned." }
                 volumes:
                   type: array
                   maxItems: 576
@@ -3455,6 +3456,30 @@ spec:
                         began before the last of these times does not contain the current data.
                       x-kubernetes-list-type: atomic
                       items: { type: string, format: date-time }
+                    pageChecks:
+                      type: array
+                      maxItems: 64
+                      description: The last page verification of each member's current data by a backup.
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys: [instance]
+                      items:
+                        type: object
+                        required: [instance, serverUuid, startTime, passed]
+                        properties:
+                          instance: { type: string, maxLength: 64, description: "Instance that was backed up." }
+                          serverUuid: { type: string, maxLength: 64, description: "The instance's server UUID, which a clone changes." }
+                          startTime: { type: string, format: date-time, description: "Start time of the backup." }
+                          passed: { type: boolean, description: "Whether every page was intact." }
+                          suspectPage:
+                            type: object
+                            description: The page that failed. The member is marked as corrupt if it stores the same bytes.
+                            required: [space, file, offset, length, sha256]
+                            properties:
+                              space: { type: integer, format: int64, description: "ID of the tablespace." }
+                              file: { type: string, maxLength: 1024, description: "Path in the data directory." }
+                              offset: { type: integer, format: int64, description: "Position in the file, in bytes." }
+                              length: { type: integer, description: "Size of the page, in bytes." }
+                              sha256: { type: string, maxLength: 64, description: "Digest of the damaged page." }
                     noSnapshots:
                       type: object
                       description: >-

@@ -40,6 +40,7 @@ import { runArchiver } from "./archiver/archiver";
 import { createArchiveStateReporter } from "./archiver/podReporter";
 import { extractBackupPaths, resolveBasePath } from "./repository/catalog/layout";
 import { deleteBackupUnlessNeeded, summariseDifferentials } from "./repository/differential/dependants";
+import { CorruptCopyError } from "./dataDirectory/verify";
 import { takePhysicalBackup } from "./backup/physical";
 import { listStoreObjects } from "./repository/backups/storedBackups";
 import { stageRestoredDatabases } from "./databaseRestore/stageDatabases";
@@ -286,7 +287,8 @@ function writeResult(result: object): void {
 }
 
 function exitWithError(error: unknown): never {
-  writeResult({ error: getErrorMessage(error).slice(0, MAX_MESSAGE_LENGTH) });
+  const corruption = error instanceof CorruptCopyError ? { suspectPage: error.suspectPage } : undefined;
+  writeResult({ error: getErrorMessage(error).slice(0, MAX_MESSAGE_LENGTH), corruption });
   process.exit(1);
 }
 

@@ -4,6 +4,7 @@
  */
 import { SHARED_POLL_INTERVAL_MS } from "../runtime/pollTimer";
 import type { GtidText } from "../../api/mysql/gtid";
+import type { Corruption, SuspectPage } from "../../api/wire/corruption";
 import type { BinlogSizeLimit } from "../../api/wire/intent";
 import type { MemberId } from "../topology/member";
 import type { HostBootRecord } from "../store/record";
@@ -127,6 +128,11 @@ export interface ManagedMysqldOptions {
   isIntendedVoter?(): boolean;
   /** Whether another member belongs to a read pool, and so never acknowledges commits. */
   isIntendedLearner?(member: MemberId): boolean;
+  /** The only instance that this member may clone, while it replaces a corrupt member. */
+  getRequiredDonor?(): string | undefined;
+  /** @throws Error if the member's agent does not respond */
+  fetchPeerCorruption?(member: MemberId): Promise<Corruption | undefined>;
+  getSuspectPages?(): Readonly<Record<string, SuspectPage>> | undefined;
   getBinlogLimit?(): BinlogSizeLimit | undefined;
   readonly hostState: HostStateStore;
   readonly limits?: Partial<MysqldLimits>;

@@ -165,6 +165,7 @@ export class MysqldServer {
       query: (sql) => this.session("corruption").query(sql, CORRUPTION_QUERY_TIMEOUT_MS),
       queryShared: (sql) => this.session("observe").query(sql, CORRUPTION_QUERY_TIMEOUT_MS),
       lastCrash: () => this.lastCrash,
+      suspectPages: () => options.getSuspectPages?.(),
       log,
     });
     this.lateWriters = new LateWriterGate({

@@ -105,6 +105,8 @@ export interface MySQLBackupStatus {
   readonly noSnapshot?: string;
   /** Instance that was backed up, such as shop-2. */
   readonly source?: string;
+  /** Server UUID of that instance when the backup started. */
+  readonly sourceUuid?: string;
   /** Number of failed attempts. */
   readonly failures?: number;
   /** Time of the next attempt. */

@@ -1540,6 +1540,8 @@ export interface MySQLClusterStatusReplacementsItem {
   readonly reason: string;
   /** The progress, or the cause and the action to take. */
   readonly message: string;
+  /** The verified instance from which a corrupt member is cloned. */
+  readonly donor?: string;
 }
 
 export interface MySQLClusterStatusVolumesItem {
@@ -1662,6 +1664,33 @@ export interface MySQLClusterStatusBackupArchived {
   readonly time?: string;
 }
 
+/** The page that failed. The member is marked as corrupt if it stores the same bytes. */
+export interface MySQLClusterStatusBackupPageChecksItemSuspectPage {
+  /** ID of the tablespace. */
+  readonly space: number;
+  /** Path in the data directory. */
+  readonly file: string;
+  /** Position in the file, in bytes. */
+  readonly offset: number;
+  /** Size of the page, in bytes. */
+  readonly length: number;
+  /** Digest of the damaged page. */
+  readonly sha256: string;
+}
+
+export interface MySQLClusterStatusBackupPageChecksItem {
+  /** Instance that was backed up. */
+  readonly instance: string;
+  /** The instance's server UUID, which a clone changes. */
+  readonly serverUuid: string;
+  /** Start time of the backup. */
+  readonly startTime: string;
+  /** Whether every page was intact. */
+  readonly passed: boolean;
+  /** The page that failed. The member is marked as corrupt if it stores the same bytes. */
+  readonly suspectPage?: MySQLClusterStatusBackupPageChecksItemSuspectPage;
+}
+
 /** Set if the storage driver rejected a snapshot of a volume in use. Backups with method snapshot then fall back to clone. */
 export interface MySQLClusterStatusBackupNoSnapshots {
   /** The affected StorageClass. Empty for volumes without a class. */
@@ -1688,6 +1717,8 @@ export interface MySQLClusterStatusBackup {
   readonly timelineEnds?: readonly string[];
   /** Start times of the archive's latest timelines after the first, oldest first. A backup that began before the last of these times does not contain the current data. */
   readonly timelineStarts?: readonly string[];
+  /** The last page verification of each member's current data by a backup. */
+  readonly pageChecks?: readonly MySQLClusterStatusBackupPageChecksItem[];
   /** Set if the storage driver rejected a snapshot of a volume in use. Backups with method snapshot then fall back to clone. */
   readonly noSnapshots?: MySQLClusterStatusBackupNoSnapshots;
 }

@@ -2,6 +2,7 @@
  * The configuration, results and stored formats of backup and restore Jobs. This is the contract between
  * `capabilities/backup`, `workloads/` and the agent of a restored cluster.
  */
+import type { CopyCorruption } from "./corruption";
 import type { GtidText } from "../mysql/gtid";
 import type { CommitStamp } from "./timeline";
 
@@ -352,7 +353,7 @@ export type DatabaseSwapResult =
       /** A message for each view, trigger, routine or event that MySQL failed to recreate. */
       readonly refused: readonly string[];
     }
-  | { readonly error: string };
+  | { readonly error: string; readonly corruption?: CopyCorruption };
 
 /** Where a Job finds user-supplied SQL. */
 export interface InitSqlSource {

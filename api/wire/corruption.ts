@@ -1,5 +1,13 @@
 /** The corruption that is known in a member's data (agent/mysqld/storage/corruption.ts). */
-import { countSchema, listSchema, maybe, objectSchema, stringSchema, type InferMessage } from "./schema";
+import {
+  countSchema,
+  listSchema,
+  maybe,
+  objectSchema,
+  stringSchema,
+  truncatedStringSchema,
+  type InferMessage,
+} from "./schema";
 
 export const CORRUPTION_SCHEMA = objectSchema({
   /** When the member was marked (RFC 3339). */
@@ -18,9 +26,13 @@ export type Corruption = InferMessage<typeof CORRUPTION_SCHEMA>;
 export const SUSPECT_PAGE_SCHEMA = objectSchema({
   space: countSchema,
   /** Relative to the data directory. */
-  file: stringSchema,
+  file: truncatedStringSchema(1_024),
   offset: countSchema,
   length: countSchema,
-  sha256: stringSchema,
+  sha256: truncatedStringSchema(64),
 });
 export type SuspectPage = InferMessage<typeof SUSPECT_PAGE_SCHEMA>;
+
+/** Accompanies the error of a backup Job whose copy failed page verification. */
+export const COPY_CORRUPTION_SCHEMA = objectSchema({ suspectPage: maybe(SUSPECT_PAGE_SCHEMA) });
+export type CopyCorruption = InferMessage<typeof COPY_CORRUPTION_SCHEMA>;

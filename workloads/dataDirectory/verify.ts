@@ -1,9 +1,16 @@
 /** Verifies a copy before it becomes a backup: mysqld opens it, and every InnoDB page passes its checksum. */
-import { open } from "node:fs/promises";
+import { open, stat } from "node:fs/promises";
 import { join } from "node:path";
+import type { SuspectPage } from "../../api/wire/corruption";
+import { hashFileRange } from "../../utils/hashFileRange";
 import { getErrorMessage } from "../../utils/errorMessage";
 import { KeyringManager } from "../../lib/keyring/manager";
-import { checkTablespace, type CorruptPage, type MasterKeyLookup } from "./pages/tablespace";
+import {
+  checkTablespace,
+  type CorruptPage,
+  type MasterKeyLookup,
+  type TablespaceCheckResult,
+} from "./pages/tablespace";
 import { listDataDirectory } from "../repository/backups/tar";
 import {
   COPIED_DATA_MYSQLD_OPTIONS,
@@ -31,11 +38,21 @@ export interface CopiedDataDirectory {
   readonly options: JobMysqldOptions;
 }
 
-type Corruption = CorruptPage & { readonly file: string };
+type Corruption = CorruptPage & { readonly file: string; readonly suspectPage?: SuspectPage };
+
+export class CorruptCopyError extends Error {
+  constructor(
+    message: string,
+    readonly suspectPage: SuspectPage | undefined,
+    options?: ErrorOptions,
+  ) {
+    super(message, options);
+  }
+}
 
 /**
  * Pages are checked after recovery and a clean shutdown, when none can be half written.
- * @param instance the instance that was copied. @throws Error naming the table and page, or mysqld's reason
+ * @param instance the instance that was copied. @throws CorruptCopyError naming the table and page, or mysqld's reason
  */
 export async function verifyCopiedData(
   copy: CopiedDataDirectory,
@@ -46,8 +63,10 @@ export async function verifyCopiedData(
       // mysqld aborts when it reads a corrupt page, and does not name the table.
       const found = await findCorruptPage(copy).catch(() => undefined);
       if (found === undefined) throw cause;
-      throw new Error(
+      throw new CorruptCopyError(
         `mysqld cannot open the copy of ${instance}, in which ${describeCorruption(found)}: ${getErrorMessage(cause)}`,
+        // Without recovery, a page may be missing only because the member has not written it yet.
+        found.fault === "checksum" ? found.suspectPage : undefined,
         { cause },
       );
     },
@@ -55,8 +74,9 @@ export async function verifyCopiedData(
   const found = await findCorruptPage(copy);
   if (found === undefined) return opened;
   const table = await lookUpTable(copy, found).catch(() => undefined);
-  throw new Error(
+  throw new CorruptCopyError(
     `the copy of ${instance} is corrupt: ${describeCorruption(found, table)}. Take a backup of another instance, and rebuild ${instance} if that one succeeds`,
+    found.suspectPage,
   );
 }
 
@@ -91,8 +111,29 @@ export async function findCorruptPage({
     checked.reduce((sum, { bytes }) => sum + bytes, 0),
   );
   for (const files of [system, ...others.map(({ name }) => [name])]) {
-    const { corruptPage } = await checkTablespace(read(files), keys);
-    if (corruptPage) return { ...corruptPage, file: files.join(", ") };
+    const result = await checkTablespace(read(files), keys);
+    if (!result.corruptPage) continue;
+    const suspectPage = await identifyPage(datadir, files, result);
+    return { ...result.corruptPage, file: files.join(", "), suspectPage };
+  }
+  return undefined;
+}
+
+/** Lets the member compare the page with its own. A missing key says nothing against the page's bytes. */
+async function identifyPage(
+  datadir: string,
+  files: readonly string[],
+  { corruptPage, layout }: TablespaceCheckResult,
+): Promise<SuspectPage | undefined> {
+  if (!corruptPage || !layout || corruptPage.fault === "key") return undefined;
+  const { spaceId: space, pageBytes: length } = layout;
+  let offset = corruptPage.page * length;
+  for (const file of files) {
+    const path = join(datadir, file);
+    const { size } = await stat(path);
+    if (offset < size || file === files.at(-1))
+      return { space, file, offset, length, sha256: await hashFileRange(path, offset, length) };
+    offset -= size;
   }
   return undefined;
 }

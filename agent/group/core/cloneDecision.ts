@@ -20,12 +20,13 @@ export function needsCloneToJoin(has: GtidText | undefined, donors: readonly Gro
 
 /**
  * Returns a member to clone instead of letting MySQL choose, which could pick a corrupt one. Returns undefined
- * if no member or every member is corrupt.
+ * if no member is corrupt. If all are, the donor must still be known, because the clone inherits its mark.
  */
 export function selectIntactDonor(
   members: readonly (Pick<GroupMemberReport, "from" | "primary"> & { readonly isCorrupt?: boolean })[],
 ): MemberId | undefined {
   const intact = members.filter(({ isCorrupt }) => isCorrupt !== true);
   if (intact.length === members.length) return undefined;
-  return (intact.find(({ from, primary }) => from !== primary) ?? intact[0])?.from;
+  const donors = intact.length > 0 ? intact : members;
+  return (donors.find(({ from, primary }) => from !== primary) ?? donors[0])?.from;
 }

@@ -154,7 +154,7 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
     const wasCloned = (await this.server.readProcessState()).lastExit?.code === MYSQLD_RESTART_EXIT_CODE;
     await this.server.withoutExitReports(async () => {
       if (wasCloned) await removeDoublewriteFiles(this.options.paths.datadir);
-      if (wasCloned) await this.server.corruption.clear();
+      if (wasCloned && mayStartEmpty) await this.server.corruption.adoptDonorMark();
       await (mayStartEmpty ? bootMysqldForClone(this.server) : bootMysqld(this.server));
     });
     this.optionManager.set();
@@ -215,6 +215,8 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
   }
 
   async join(joinSettings: GroupJoinSettings): Promise<void> {
+    // MySQL chooses the donor only if no member is marked.
+    if (joinSettings.forceClone) await this.server.corruption.saveDonorMark(undefined);
     await this.prepare(joinSettings);
     await this.startGroupReplication();
   }

@@ -1,6 +1,8 @@
-import { readFileSync, rmSync } from "node:fs";
+import { createHash } from "node:crypto";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import type { SuspectPage } from "../../../api/wire/corruption";
 import { createTemporaryDirectory } from "../../../test/kit/temporaryDirectory";
 import { CorruptionMonitor } from "./corruption";
 import { parseCorruptionMessage, toTableName } from "./corruptionMessages";
@@ -44,10 +46,12 @@ function createServer() {
     tablespaces: [{ id: 7, name: "shop/orders" }] as { id: number; name: string }[] | undefined,
     crash: [] as string[],
     loads: 0,
+    suspects: undefined as Record<string, SuspectPage> | undefined,
   };
   const query = async (sql: string) => {
     if (sql.includes("latest_write")) return [{ Value: String(server.errors.length) }];
     if (sql.includes("error_log")) return server.errors.map((message) => ({ message }));
+    if (sql.includes("server_uuid")) return [{ uuid: "own" }];
     if (sql.includes("load_now")) server.loads += 1;
     if (sql.includes("buffer_pool")) return [{ file: "ib_buffer_pool" }];
     return server.tablespaces ?? Promise.reject(new Error("timed out"));
@@ -56,7 +60,14 @@ function createServer() {
   return {
     server,
     startAgent: () =>
-      new CorruptionMonitor({ datadir, query, queryShared: query, lastCrash, log: () => undefined }),
+      new CorruptionMonitor({
+        datadir,
+        query,
+        queryShared: query,
+        lastCrash,
+        suspectPages: () => server.suspects,
+        log: () => undefined,
+      }),
   };
 }
 
@@ -101,6 +112,53 @@ test("a start that fails on a corrupt page is recorded until a clone replaces th
   expect(monitor.status).toBeUndefined();
   await monitor.recordFailedStart([CHECKSUM_LINE]);
   expect(startAgent().status).toBeDefined();
-  await monitor.clear();
+  await monitor.adoptDonorMark();
   expect([monitor.status, startAgent().status]).toEqual([undefined, undefined]);
+});
+
+test.each([
+  ["its tablespace IDs", { spaces: [7] }],
+  ["only table names, as release 0.5.0 does", {}],
+])(
+  "a clone inherits the mark across restarts until the table is dropped, from a donor that reports %s",
+  async (_, ids) => {
+    const { server, startAgent } = createServer();
+    server.tablespaces?.push({ id: 8, name: "shop/items" });
+    await startAgent().saveDonorMark({ since: "then", tables: ["shop.orders"], ...ids });
+    expect(startAgent().status).toBeUndefined(); // The clone may still fail and leave the old data.
+    await startAgent().adoptDonorMark();
+    await startAgent().adoptDonorMark();
+    const monitor = startAgent();
+    expect(monitor.status).toBeDefined();
+    for (let poll = 0; poll < 5; poll++) await monitor.poll();
+    expect(startAgent().status).toMatchObject({ tables: ["shop.orders"], spaces: [7] });
+    server.tablespaces = [{ id: 9, name: "shop/orders" }];
+    for (let poll = 0; poll < 5; poll++) await monitor.poll();
+    expect(startAgent().status).toBeUndefined();
+  },
+);
+
+test("an inherited mark that names nothing lasts until the clone of an unmarked donor", async () => {
+  const monitor = createServer().startAgent();
+  await monitor.saveDonorMark({ since: "then", tables: [] });
+  await monitor.adoptDonorMark();
+  for (let poll = 0; poll < 5; poll++) await monitor.poll();
+  expect(monitor.status).toBeDefined();
+  await monitor.saveDonorMark(undefined);
+  await monitor.adoptDonorMark();
+  expect(monitor.status).toBeUndefined();
+});
+
+test.each([
+  ["marks the member that stores the same bytes", "own", {}, ["shop.orders"]],
+  ["is ignored if only the Job's copy was damaged", "own", { sha256: "other" }, undefined],
+  ["is ignored if its table has been dropped", "own", { space: 6 }, undefined],
+  ["is ignored if it came from other data", "former", {}, undefined],
+])("a page that failed a backup %s", async (_, uuid, fields, tables) => {
+  const { server, startAgent } = createServer();
+  writeFileSync(join(server.datadir, "orders.ibd"), "good bad good");
+  const sha256 = createHash("sha256").update("bad").digest("hex");
+  server.suspects = { [uuid]: { space: 7, file: "orders.ibd", offset: 5, length: 3, sha256, ...fields } };
+  await startAgent().poll();
+  expect(startAgent().status?.tables).toEqual(tables);
 });

@@ -3,16 +3,20 @@
  *
  * The evidence is performance_schema.error_log, whose rows a client cannot forge. A crash empties that table,
  * so InnoDB is asked to read the pages that its last lines named once more, in the background.
+ * A member is also marked if it was cloned from a marked one, or stores a page that failed a backup (ADR 0101).
  */
+import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import type { Corruption } from "../../../api/wire/corruption";
+import type { Corruption, SuspectPage } from "../../../api/wire/corruption";
 import { getErrorMessage } from "../../../utils/errorMessage";
+import { hashFileRange } from "../../../utils/hashFileRange";
 import type { SqlRow } from "../connections/session";
 import { createSerialQueue } from "../../runtime/serialQueue";
 import { listPagesInErrorLines, parseCorruptionMessage, toTableName } from "./corruptionMessages";
 import {
+  buildInheritedRecord,
   readCorruptionRecord,
   saveCorruptionRecord,
   summariseCorruption,
@@ -27,6 +31,7 @@ export const CORRUPTION_QUERY_TIMEOUT_MS = 5_000;
 const LAST_LOG_WRITE_QUERY = buildGlobalStatusQuery("Error_log_latest_write");
 const INNODB_ERRORS_QUERY = `SELECT DISTINCT LEFT(data, 250) message FROM performance_schema.error_log
   WHERE prio = 'Error' AND subsystem = 'InnoDB'`;
+const TABLESPACES_QUERY = "SELECT space id, name name FROM information_schema.innodb_tablespaces_brief";
 
 /** The list of tablespaces is long in a large database, so a repair is looked for less often. */
 const POLLS_PER_REPAIR_CHECK = 5;
@@ -38,6 +43,8 @@ export interface CorruptionMonitorDependencies {
   /** Runs a quick query on a session that is open anyway, so that a healthy member needs no other. */
   readonly queryShared: (sql: string) => Promise<readonly SqlRow[]>;
   readonly lastCrash: () => { readonly at: string; readonly errors: readonly string[] } | undefined;
+  /** By server UUID. */
+  readonly suspectPages?: () => Readonly<Record<string, SuspectPage>> | undefined;
   readonly log: (text: string, fields?: Record<string, unknown>) => void;
 }
 
@@ -50,6 +57,7 @@ export class CorruptionMonitor {
   private lastLogWrite: unknown;
   /** The time of the crash whose pages have been read again. */
   private checkedCrashAt: string | undefined;
+  private checkedSuspects: unknown;
 
   constructor(private readonly dependencies: CorruptionMonitorDependencies) {
     this.record = readCorruptionRecord(dependencies.datadir);
@@ -64,6 +72,8 @@ export class CorruptionMonitor {
     if (this.isPolling) return;
     this.isPolling = true;
     await this.enqueue(() => this.readErrorLog()).catch(() => undefined);
+    await this.enqueue(() => this.lookUpInheritedTables()).catch(() => undefined);
+    await this.enqueue(() => this.compareSuspectPage()).catch(() => undefined);
     await this.rereadPagesOfLastCrash().catch(() => undefined);
     this.isPolling = false;
   }
@@ -74,9 +84,47 @@ export class CorruptionMonitor {
     return this.enqueue(() => this.update(this.addTablespaces(spaces)));
   }
 
-  /** Call this when a clone has replaced the data. */
-  clear(): Promise<void> {
-    return this.enqueue(() => this.update([]));
+  /** Call this before every clone. @throws the file system's error */
+  saveDonorMark(mark: Corruption | undefined): Promise<void> {
+    const record = mark && buildInheritedRecord(mark, new Date().toISOString());
+    return saveCorruptionRecord(this.dependencies.datadir, record, "donor");
+  }
+
+  /** Call this when a clone has replaced the data, before mysqld starts. It can be repeated after a crash. */
+  adoptDonorMark(): Promise<void> {
+    return this.enqueue(() => this.store(readCorruptionRecord(this.dependencies.datadir, "donor")));
+  }
+
+  private async lookUpInheritedTables(): Promise<void> {
+    const tables = this.record?.inheritedTables ?? [];
+    if (tables.length === 0) return;
+    const inherited = (await this.dependencies.query(TABLESPACES_QUERY))
+      .map(({ id, name }) => ({ space: Number(id), table: toTableName(String(name)) }))
+      .filter(({ table }) => tables.includes(table));
+    const own = this.record?.tablespaces.filter((one) => !inherited.some(({ space }) => space === one.space));
+    await this.update([...(own ?? []), ...inherited], {});
+  }
+
+  /** Damage that arose in the Job's own copy is not in the member's file, so it marks nobody. */
+  private async compareSuspectPage(): Promise<void> {
+    const { datadir, queryShared, suspectPages, log } = this.dependencies;
+    const suspects = suspectPages?.();
+    if (suspects === undefined || isDeepStrictEqual(suspects, this.checkedSuspects)) return;
+    const [row] = await queryShared("SELECT @@server_uuid uuid");
+    const page = suspects[String(row?.["uuid"])];
+    const [tablespace] = page ? await this.filterExistingTablespaces([{ space: page.space }]) : [];
+    if (page && tablespace) {
+      const { file, offset, length, sha256 } = page;
+      const path = resolve(datadir, file);
+      const isStored =
+        path.startsWith(`${resolve(datadir)}/`) &&
+        existsSync(path) &&
+        (await hashFileRange(path, offset, length)) === sha256;
+      if (isStored)
+        await this.update(await this.filterExistingTablespaces(this.addTablespaces([page.space])));
+      else log("this member does not store the damaged page that a backup found", { file, offset });
+    }
+    this.checkedSuspects = suspects;
   }
 
   private async readErrorLog(): Promise<void> {
@@ -105,8 +153,7 @@ export class CorruptionMonitor {
     suspects: CorruptionRecord["tablespaces"],
   ): Promise<CorruptionRecord["tablespaces"]> {
     const rows = await this.dependencies.query(
-      `SELECT space id, name name FROM information_schema.innodb_tablespaces_brief
-        WHERE space IN (${suspects.map(({ space }) => space).join(", ")})`,
+      `${TABLESPACES_QUERY} WHERE space IN (${suspects.map(({ space }) => space).join(", ")})`,
     );
     return suspects.flatMap(({ space }) => {
       const row = rows.find(({ id }) => Number(id) === space);
@@ -114,16 +161,22 @@ export class CorruptionMonitor {
     });
   }
 
-  /** The member counts as corrupt even if its failing disk does not store the record. */
-  private async update(tablespaces: CorruptionRecord["tablespaces"]): Promise<void> {
-    const { datadir, log } = this.dependencies;
+  private update(
+    tablespaces: CorruptionRecord["tablespaces"],
+    { inheritedTables }: Pick<CorruptionRecord, "inheritedTables"> = this.record ?? {},
+  ): Promise<void> {
     const since = this.record?.since ?? new Date().toISOString();
-    const record = tablespaces.length === 0 ? undefined : { since, tablespaces };
+    if (inheritedTables) return this.store({ since, tablespaces, inheritedTables });
+    return this.store(tablespaces.length === 0 ? undefined : { since, tablespaces });
+  }
+
+  /** The member counts as corrupt even if its failing disk does not store the record. */
+  private async store(record: CorruptionRecord | undefined): Promise<void> {
+    const { datadir, log } = this.dependencies;
     const isChanged = !isDeepStrictEqual(record, this.record);
     if (!isChanged && this.isSaved) return;
     this.record = record;
-    if (isChanged)
-      log(record ? "InnoDB reported corrupt pages" : "the corrupt data is gone", { tablespaces });
+    if (isChanged) log(record ? "the data has corrupt pages" : "the corrupt data is gone", { ...record });
     try {
       await saveCorruptionRecord(datadir, record);
       this.isSaved = true;

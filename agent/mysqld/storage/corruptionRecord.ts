@@ -21,15 +21,28 @@ const RECORD_SCHEMA = objectSchema({
   since: stringSchema,
   /** `table` is absent until a running mysqld has named the tablespace. */
   tablespaces: listSchema(objectSchema({ space: countSchema, table: maybe(stringSchema) })),
+  /**
+   * The tables of a donor that reported no tablespace IDs, until mysqld has looked them up. If the donor named
+   * no table either, the list is empty and the mark lasts until the next clone.
+   */
+  inheritedTables: maybe(listSchema(stringSchema)),
 });
 export type CorruptionRecord = InferMessage<typeof RECORD_SCHEMA>;
 
-const getFilePath = (datadir: string): string => join(datadir, "porpoise-corruption.json");
+/** The donor's record waits in a file of its own, because a clone that fails may leave the old data. */
+const FILES = { own: "porpoise-corruption.json", donor: "porpoise-donor-corruption.json" } as const;
+type RecordOwner = keyof typeof FILES;
 
 /** An unreadable file counts as absent, because InnoDB reports the page again when it next reads it. */
-export function readCorruptionRecord(datadir: string): CorruptionRecord | undefined {
+export function readCorruptionRecord(
+  datadir: string,
+  owner: RecordOwner = "own",
+): CorruptionRecord | undefined {
   try {
-    const record = parseWireMessage(RECORD_SCHEMA, JSON.parse(readFileSync(getFilePath(datadir), "utf8")));
+    const record = parseWireMessage(
+      RECORD_SCHEMA,
+      JSON.parse(readFileSync(join(datadir, FILES[owner]), "utf8")),
+    );
     return typeof record === "string" ? undefined : record;
   } catch {
     return undefined;
@@ -37,15 +50,32 @@ export function readCorruptionRecord(datadir: string): CorruptionRecord | undefi
 }
 
 /** @throws the file system's error */
-export const saveCorruptionRecord = (datadir: string, record: CorruptionRecord | undefined): Promise<void> =>
+export const saveCorruptionRecord = (
+  datadir: string,
+  record: CorruptionRecord | undefined,
+  owner: RecordOwner = "own",
+): Promise<void> =>
   record === undefined
-    ? rm(getFilePath(datadir), { force: true })
-    : replaceFileAtomically(getFilePath(datadir), JSON.stringify(record), { durability: "contentAndName" });
+    ? rm(join(datadir, FILES[owner]), { force: true })
+    : replaceFileAtomically(join(datadir, FILES[owner]), JSON.stringify(record), {
+        durability: "contentAndName",
+      });
 
 const MAX_REPORTED_TABLES = 10;
 
 export function summariseCorruption(record: CorruptionRecord | undefined): Corruption | undefined {
   if (record === undefined) return undefined;
-  const tables = [...new Set(record.tablespaces.flatMap(({ table }) => table ?? []))];
-  return { since: record.since, tables: tables.slice(0, MAX_REPORTED_TABLES) };
+  const { since, tablespaces, inheritedTables } = record;
+  const tables = new Set([...tablespaces.flatMap(({ table }) => table ?? []), ...(inheritedTables ?? [])]);
+  return {
+    since,
+    tables: [...tables].slice(0, MAX_REPORTED_TABLES),
+    ...(!inheritedTables && { spaces: tablespaces.map(({ space }) => space) }),
+  };
+}
+
+export function buildInheritedRecord({ tables, spaces }: Corruption, since: string): CorruptionRecord {
+  return spaces
+    ? { since, tablespaces: spaces.map((space) => ({ space })) }
+    : { since, tablespaces: [], inheritedTables: tables };
 }

@@ -21,6 +21,7 @@ import {
 import { describeBackupResource } from "../../../api/plan/recoverableBackups";
 import { getRecordClusterKey, type NamespacePredicate } from "../../core/records/openRecords";
 import { createAllowedNamespaceCheck } from "../../core/records/store";
+import type { PageCheck } from "./pageChecks";
 import { getRecordedBackupStore } from "../jobs/restoreSource";
 import type {
   FinishedBackup,
@@ -57,6 +58,8 @@ export class BackupHistoryCache {
   private readonly snapshotLimitations = new Map<string, UnsupportedSnapshotStorage>();
   /** The bases that differential backups need, as "namespace/path". Only a sweep removes entries. */
   private readonly requiredBases = new Set<string>();
+  /** The last page verification of each cluster. The cluster's status persists it. */
+  readonly lastPageChecks = new Map<string, PageCheck>();
   /** True once a sweep has loaded every backup. */
   isFullyLoaded = false;
 

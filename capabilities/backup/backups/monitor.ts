@@ -15,6 +15,7 @@ import { extendJobDeadline, isJobOverdue } from "../jobs/deadline";
 import { CLEANUP_JOB_DEADLINE_SECONDS, buildStoreOnlyJob, type Job, type BackupJobInput } from "../jobs/jobs";
 import type { BackupHistoryCache } from "./historyCache";
 import { reportUnusableBase } from "./missingBase";
+import { derivePageCheck } from "./pageChecks";
 import { decideBackupJobAction } from "./jobOutcome";
 import type { CurrentClusterIdentity } from "./dataSwap";
 import type { BackupRecordStore } from "./kind";
@@ -78,6 +79,7 @@ export async function monitorBackup(
     return abandonAttempt(context, backup, "Error", message);
   }
   const { jobState, pods } = await observeJob<SuccessfulJobResult>(kube, job, { jobRef, now });
+  recordPageCheck(context, backup, jobState);
   const isPastDeadline = await checkDeadline(context, { backup, job, jobState, pods });
   const known = { ...(instances && { instances }), ...(currentIdentity && { currentIdentity }) };
   const action = decideBackupJobAction({ backup, cluster, job, jobState, isPastDeadline, ...known });
@@ -93,6 +95,15 @@ export async function monitorBackup(
     case "continue":
       return recordProgress(context, { backup, job, jobState, pods });
   }
+}
+
+function recordPageCheck(
+  { historyCache, cluster: { metadata } }: BackupMonitorContext,
+  backup: MySQLBackup,
+  jobState: ObservedBackupJob["jobState"],
+): void {
+  const check = derivePageCheck(backup, jobState);
+  if (check) historyCache.lastPageChecks.set(`${metadata.namespace}/${metadata.name}`, check);
 }
 
 const isOverdue = (backup: MySQLBackup, cluster: DefaultedCluster, now: Date): boolean =>

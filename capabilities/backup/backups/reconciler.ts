@@ -13,6 +13,7 @@ import { REQUEUE_BLOCKED_MS } from "../../core/reconciler/requeueDelays";
 import { getBackupJobRef } from "./start";
 import { buildFinalBackupConditions, reconcileFinalBackup } from "./finalBackup";
 import { monitorBackup, rejectBackup } from "./monitor";
+import { buildPageCheckStatus } from "./pageChecks";
 import { buildTimelineStatus } from "./newHistory";
 import { BACKUP_RECORD_KIND, BACKUP_PERMISSIONS, type BackupReconcilerDependencies } from "./kind";
 import { removeJob } from "../jobs/launch";
@@ -54,8 +55,16 @@ export const createBackupReconciler = (dependencies: BackupReconcilerDependencie
     const previous = summary?.lastOfFormerHistory ? undefined : before?.last;
     const last = summary?.lastSuccessful ? formatRfc3339(new Date(summary.lastSuccessful.endedMs)) : previous;
     const timelines = buildTimelineStatus(before, observed.archive?.state);
+    const { namespace, name } = cluster.metadata;
+    const lastCheck = dependencies.historyCache.lastPageChecks.get(`${namespace}/${name}`);
+    const checks = buildPageCheckStatus(before, lastCheck, observed.instances);
     return {
-      backup: { ...(last !== undefined && { last }), ...(noSnapshots && { noSnapshots }), ...timelines },
+      backup: {
+        ...(last !== undefined && { last }),
+        ...(noSnapshots && { noSnapshots }),
+        ...timelines,
+        ...checks,
+      },
     };
   },
   requeueAfterMs: (_, { backups: found }) =>

@@ -10,6 +10,7 @@ export interface BackupSourceMember {
   readonly name: string;
   /** The pod's UID. A replacement pod with the same name is a different source. */
   readonly podUid: string;
+  readonly serverUuid?: string;
   readonly role: "replica" | "primary";
   /** The port on which mysqld accepts connections from the cluster's own pods. */
   readonly port: number;
@@ -88,7 +89,8 @@ const chooseOrWait = (member: ObservedInstance | undefined, waitsFor: string): B
 function toSource(instance: ObservedInstance): BackupSourceMember {
   const { name, pod, member } = instance;
   const port = member?.ports?.members ?? MYSQL_PORT;
-  return { name, podUid: pod?.uid ?? "", role: isPrimary(instance) ? "primary" : "replica", port };
+  const role = isPrimary(instance) ? "primary" : "replica";
+  return { name, podUid: pod?.uid ?? "", serverUuid: member?.serverUuid, role, port };
 }
 
 /** Returns why a member cannot be backed up, as text that follows its name, or undefined if it can. */

@@ -146,7 +146,7 @@ async function startCopy(
   const { resolvedStore, storeEntry, source } = route;
   const path = choosePath(backup, context);
   const location = formatStoreUrl(resolvedStore.location, path);
-  const details = { path, location, store: storeEntry, source: source.name };
+  const details = { path, location, store: storeEntry, source: source.name, sourceUuid: source.serverUuid };
   const status = buildStartedBackupStatus(backup, details, now);
   const isPhysical = getEffectiveBackupMethod(backup) === "clone";
   const written = await writeRecordStatus(store, backup, isPhysical ? withBackupType(status, route) : status);
@@ -222,7 +222,14 @@ async function requestSnapshot(startContext: StartContext, backup: MySQLBackup):
   const path = choosePath(backup, context);
   const location = formatStoreUrl(resolvedStore.location, path);
   const snapshot = getBackupSnapshotName(backup);
-  const details = { path, location, store: storeEntry, source: source.name, snapshot };
+  const details = {
+    path,
+    location,
+    store: storeEntry,
+    source: source.name,
+    sourceUuid: source.serverUuid,
+    snapshot,
+  };
   const written = await writeRecordStatus(store, backup, buildStartedBackupStatus(backup, details, now));
   await createBackupSnapshot(context, written, { claim, instance: source.name, snapshotClass: found.name });
   const message = `Creating VolumeSnapshot ${snapshot} of ${source.name}.`;

@@ -63,6 +63,7 @@ export interface BackupStartDetails {
   readonly location: string;
   readonly store: ClusterStoreEntry;
   readonly source: string;
+  readonly sourceUuid?: string;
   readonly snapshot?: string;
 }
 
@@ -72,7 +73,7 @@ export interface BackupStartDetails {
  */
 export function buildStartedBackupStatus(
   { metadata, status = {} }: MySQLBackup,
-  { path, location, store, source, snapshot }: BackupStartDetails,
+  { path, location, store, source, sourceUuid, snapshot }: BackupStartDetails,
   now: Date,
 ): MySQLBackupStatus {
   const named = snapshot !== undefined && { snapshot };
@@ -83,6 +84,7 @@ export function buildStartedBackupStatus(
     path,
     location,
     source,
+    sourceUuid,
     ...named,
     store: store as unknown as Readonly<Record<string, unknown>>,
     startTime: formatRfc3339(now),
@@ -140,7 +142,7 @@ const describeActivity = ({ source = "", location = "", snapshot }: MySQLBackupS
 
 /** Resets a backup whose snapshot failed to not started. `why` is a complete sentence. */
 export function buildCloneFallbackStatus({ status = {} }: MySQLBackup, why: string): MySQLBackupStatus {
-  const { path, location, source, store, snapshot, ...rest } = status;
+  const { path, location, source, sourceUuid, store, snapshot, ...rest } = status;
   return { ...rest, noSnapshot: why.slice(0, MAX_FALLBACK_REASON_LENGTH) };
 }
 
@@ -249,7 +251,7 @@ const RETRY_BACKOFF = { initialMs: 30_000, maxMs: 30 * 60_000 };
 
 /** Resets a failed backup to not started, so that the next attempt gets its own path. */
 export function buildBackupRetryStatus(backup: MySQLBackup, message: string, now: Date): MySQLBackupStatus {
-  const { type, base, noDifferential, ...before } = backup.status ?? {};
+  const { type, base, noDifferential, sourceUuid, ...before } = backup.status ?? {};
   const { progress, path, location, source, store, snapshot, startTime, failures = 0, ...status } = before;
   const retryAt = formatRfc3339(new Date(now.getTime() + computeBackoffMs(RETRY_BACKOFF, failures)));
   const error = `Attempt ${failures + 1} failed: ${ensureFullStop(message)}`;

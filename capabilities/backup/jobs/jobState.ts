@@ -5,7 +5,8 @@ import {
   JOB_PROGRESS_ANNOTATION,
   type JobProgress,
 } from "../../../api/wire/jobProgress";
-import { parseWireMessageJson } from "../../../api/wire/schema";
+import { COPY_CORRUPTION_SCHEMA, type CopyCorruption } from "../../../api/wire/corruption";
+import { parseWireMessage, parseWireMessageJson } from "../../../api/wire/schema";
 import type { Pod } from "../../../lib/kube/objects";
 import { describeJobBlocker } from "./podBlockers";
 import type { StoredKubeEvent } from "../../../lib/kube/events";
@@ -17,7 +18,12 @@ export type BackupJobState<Result> =
   | { readonly kind: "waiting"; readonly cause: string; readonly pod?: string; readonly isBlocked?: true }
   | { readonly kind: "running"; readonly pod: string; readonly progress?: JobProgress }
   | { readonly kind: "done"; readonly result: Result }
-  | { readonly kind: "failed"; readonly cause: string; readonly reason?: "DeadlineExceeded" };
+  | {
+      readonly kind: "failed";
+      readonly cause: string;
+      readonly reason?: "DeadlineExceeded";
+      readonly corruption?: CopyCorruption;
+    };
 
 export const findPodOwnedByJob = ({ metadata }: Job, pods: readonly Pod[]): Pod | undefined =>
   pods.find((pod) => pod.metadata.ownerReferences?.some(({ uid }) => uid === metadata.uid));
@@ -91,8 +97,11 @@ type Terminated = NonNullable<V1ContainerStatus["state"]>["terminated"];
 /** backup.js writes its result to the termination message. */
 function parseResult<Result extends object>(ended: NonNullable<Terminated>): BackupJobState<Result> {
   const answer = tryParseObject(ended.message);
-  const error = answer && (answer as { readonly error?: unknown }).error;
-  if (typeof error === "string") return { kind: "failed", cause: error };
+  const { error, corruption: reported } = (answer ?? {}) as Readonly<Record<string, unknown>>;
+  if (typeof error === "string") {
+    const corruption = parseWireMessage(COPY_CORRUPTION_SCHEMA, reported);
+    return { kind: "failed", cause: error, ...(typeof corruption !== "string" && { corruption }) };
+  }
   if (ended.exitCode !== 0 || !answer) return { kind: "failed", cause: describeExit(ended) };
   return { kind: "done", result: answer as Result };
 }

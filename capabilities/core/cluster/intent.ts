@@ -20,6 +20,7 @@ import { computeOnlineOptions } from "../../../api/plan/state";
 import { resolveClusterForGroup, isStopRequested, type DefaultedCluster } from "./cluster";
 import { isAwaitingFinalArchive } from "./lifecycle/finalArchive";
 import type { ObservedInstance } from "./instance";
+import { buildCorruptionIntent } from "./members/pageChecks";
 
 /** The creation time in Unix ms, which distinguishes a recreated object, whose generation restarts at 1. */
 export function getIntentEpoch({ metadata }: Pick<MySQLCluster, "metadata">): number {
@@ -110,6 +111,7 @@ export function buildAgentIntent(
     ...buildLogIntent(cluster.spec),
     ...buildBinlogLimitIntent(cluster),
     ...buildProxyPoolIntent(cluster.spec),
+    ...buildCorruptionIntent(cluster),
     ...(needsDualStackAddresses(cluster.spec) && { bothFamilies: true }),
     maxLagMs: parseDurationMs(services.replicas.maxLag),
     usePrimary: services.replicas.usePrimary,

@@ -2,10 +2,12 @@
 import { parseDurationMs } from "../../../api/kinds/duration";
 import { readFencedInstances } from "../../../api/kinds/fences";
 import { computeElectionQuorum } from "../../../api/plan/quorum";
-import { isCorrupt, getErrantGtids, type ObservedInstance } from "../../core/cluster/instance";
+import { describeUniqueCommits } from "../../../api/plan/uniqueCommits";
+import { isCorrupt, type ObservedInstance } from "../../core/cluster/instance";
 import type { ReconcileContext } from "../../core/reconciler/context";
 import { describeScalingWait } from "../../core/status/scaling";
 import { ZONE_DURABILITY } from "../../../api/wire/memberStatus";
+import { describeUnverifiedDonor, findVerifiedDonor } from "./donor";
 
 export type ReplacementContext = Pick<ReconcileContext, "cluster" | "members" | "observed" | "now">;
 
@@ -20,6 +22,7 @@ export interface ReplacementBlocker {
     | "NoHealthyMajority"
     | "UnreplicatedCommits"
     | "ZoneRequired"
+    | "UnverifiedDonor"
     | "NodeReady"
     | "NetworkVolume"
     | "Forbidden"
@@ -28,6 +31,9 @@ export interface ReplacementBlocker {
   /** The cause and the action, as complete sentences. */
   readonly message: string;
 }
+
+/** Leaves room for the command in a message of limited length. */
+const MAX_GTIDS_LENGTH = 600;
 
 export const getReplacementDelayMs = ({ cluster }: Pick<ReplacementContext, "cluster">): number =>
   parseDurationMs(cluster.spec.failover.replaceAfter ?? 0);
@@ -71,7 +77,8 @@ export function findMemberBlocker(
     findDataToSpare(context, instance) ??
     findMissingCopies(context, instance) ??
     findDurabilityRisk(context, instance) ??
-    findConcurrentChange(context, instance)
+    findConcurrentChange(context, instance) ??
+    findUnverifiedDonor(context, instance)
   );
 }
 
@@ -85,7 +92,7 @@ export const describeDelay = (
 
 function findDataToSpare(
   context: ReplacementContext,
-  { name, member }: ObservedInstance,
+  { name }: ObservedInstance,
 ): ReplacementBlocker | undefined {
   const { inPlaceRestore } = context.observed;
   if (readFencedInstances(context.cluster)[name])
@@ -93,10 +100,12 @@ function findDataToSpare(
       reason: "Fenced",
       message: `${name} is fenced. If its data is no longer needed, run: kubectl porpoise unfence ${name}`,
     };
-  if (getErrantGtids({ name, member }, context.cluster) !== "")
+  const assessment = context.members.getAssessment(name);
+  // Without a primary, this copy may be needed for the recovery, so nothing advises discarding it.
+  if (assessment?.uniqueCommits && context.members.leader)
     return {
-      reason: "Diverged",
-      message: `${name} has errant transactions that exist on no other instance. To discard them, run: kubectl porpoise rebuild ${name} --accept-loss`,
+      reason: assessment.uniqueCommits === "Errant" ? "Diverged" : "UnreplicatedCommits",
+      message: `${name} ${describeUniqueCommits({ ...assessment, errant: assessment.errant.slice(0, MAX_GTIDS_LENGTH) })}. To discard them, run: kubectl porpoise rebuild ${name} --accept-loss`,
     };
   if (inPlaceRestore?.preRestoreDataOn === name)
     return {
@@ -123,7 +132,12 @@ export function findMissingCopies(
   const voters = all.filter(({ kind }) => kind !== "learner");
   const others = voters.filter(({ name, kind }) => kind === "voter" && name !== instance.name);
   const unhealthy = others
-    .filter((one) => findHealthProblem(one) !== undefined || isCorrupt(one) || one.volumeDeleted)
+    .filter(
+      (one) =>
+        !members.getAssessment(one.name)?.canTakeOver ||
+        findHealthProblem(one) !== undefined ||
+        one.volumeDeleted,
+    )
     .map(({ name }) => name);
   const [copies, needed] = [others.length - unhealthy.length, computeElectionQuorum(voters.length)];
   if (copies >= needed) return undefined;
@@ -140,14 +154,8 @@ function findDurabilityRisk(
   instance: ObservedInstance,
 ): ReplacementBlocker | undefined {
   const { name, kind } = instance;
-  const { lossy, secondZone } = context.members.leader ?? {};
+  const { secondZone } = context.members.leader ?? {};
   if (kind !== "voter") return undefined;
-  // Without I1, only a member that has followed the current primary is known to hold nothing that it lacks.
-  if (lossy && findPeer(context, name)?.receiving !== true)
-    return {
-      reason: "UnreplicatedCommits",
-      message: `Replication is asynchronous and ${name} is not replicating from the current primary, so it may hold the only copy of some commits. ${advisePerformingRebuild(instance)}`,
-    };
   // I13: removing the last voter in another zone would let writes continue in one zone.
   if (secondZone?.is === ZONE_DURABILITY.waiting)
     return {
@@ -156,6 +164,14 @@ function findDurabilityRisk(
     };
   return undefined;
 }
+
+const findUnverifiedDonor = (
+  context: ReplacementContext,
+  instance: ObservedInstance,
+): ReplacementBlocker | undefined =>
+  isCorrupt(instance) && findVerifiedDonor(context, instance) === undefined
+    ? { reason: "UnverifiedDonor", message: describeUnverifiedDonor(context, instance) }
+    : undefined;
 
 function findConcurrentChange(
   { members, observed }: ReplacementContext,

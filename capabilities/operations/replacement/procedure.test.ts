@@ -166,9 +166,97 @@ test("the label on a user's operation does not get a healthy member removed or d
   expect(cluster.agents.state.membershipVersion).toBe(membershipVersion);
 });
 
-test("replaces a corrupt replica at once, after removing its vote", async () => {
+/** Records what a backup of the instance would. Simulated Jobs never run. */
+function recordPageCheck(
+  { server, agents, status }: NodeLossSimulation,
+  instance: string,
+  fields = {},
+): void {
+  agents.overrideStatus(instance, { serverUuid: "current" });
+  const check = {
+    instance,
+    serverUuid: "current",
+    startTime: CORRUPT.corruption.since,
+    passed: true,
+    ...fields,
+  };
+  server.update(server.findByName("MySQLCluster", "shop")!, {
+    status: { ...status, backup: { pageChecks: [check] } },
+  });
+}
+
+const WITH_STORE = buildReplacementSpec({
+  backup: { stores: [{ name: "main", pvc: { claimName: "backups" } }], archive: { enabled: false } },
+});
+
+test.each([
+  ["preceded the corruption", { startTime: "2026-11-21T11:59:59Z" }, "--from=1"],
+  ["was of data that a clone has replaced", { serverUuid: "former" }, "--from=1"],
+  ["failed verification", { passed: false }, "--from=0"],
+])("keeps a corrupt replica's vote and volume if the donor's backup %s", async (_, fields, flag) => {
+  const cluster = await NodeLossSimulation.start(WITH_STORE);
+  recordPageCheck(cluster, "shop-1", fields);
+  cluster.agents.overrideStatus("shop-2", CORRUPT);
+  await cluster.wait(24 * REPLACE_AFTER_MS);
+  expect(cluster.operations).toEqual([]);
+  expect(cluster.findReplacement("shop-2")).toMatchObject({
+    reason: "UnverifiedDonor",
+    message: expect.stringContaining(`(kubectl porpoise backup shop -n retail ${flag})`),
+  });
+});
+
+test("without a backup store, the status advises a manual rebuild, which proceeds with a warning", async () => {
+  const cluster = await NodeLossSimulation.start(THREE);
+  cluster.agents.overrideStatus("shop-2", CORRUPT);
+  await cluster.wait(REPLACE_AFTER_MS);
+  expect(cluster.findReplacement("shop-2")?.message.match(/kubectl.*/)?.[0]).toBe(
+    "kubectl porpoise rebuild shop-2 -n retail",
+  );
+  const spec = { cluster: "shop", type: "rebuild", rebuild: { instances: ["shop-2"] } };
+  const { warnings } = await cluster.environment.submit({
+    verb: "create",
+    kind: "MySQLOperation",
+    name: "manual",
+    spec,
+  });
+  await cluster.settle();
+  expect(getResult(cluster)).toMatch(/^Succeeded/);
+  expect(warnings.join(" ")).toContain("shop-2 is wiped");
+});
+
+test.each<[string, (cluster: NodeLossSimulation) => unknown, object | undefined]>([
+  ["is told to clone the verified donor", () => undefined, { "shop-2": "shop-1" }],
+  [
+    "is released from a donor that has become corrupt",
+    ({ agents }) => agents.overrideStatus("shop-1", CORRUPT),
+    undefined,
+  ],
+  [
+    "is released from its donor by a cancellation",
+    ({ server, operations }) => server.update(operations[0], { spec: { cancel: true } }),
+    undefined,
+  ],
+])("the successor of a corrupt replica %s", async (_, interfere, donors) => {
+  const cluster = await NodeLossSimulation.start(THREE);
+  cluster.restartsController = true;
+  const old = cluster.findVoterId("shop-2");
+  recordPageCheck(cluster, "shop-1");
+  cluster.agents.overrideStatus("shop-2", CORRUPT);
+  await cluster.reconcileUntil(() => (cluster.agents.members.get("shop-2")?.memberId ?? old) !== old);
+  cluster.agents.overrideStatus("shop-2", { ready: false, mysqld: "cloning" });
+  interfere(cluster);
+  await cluster.wait(1_000);
+  expect(cluster.agents.runningAgents.map(({ disk }) => disk.intent?.donors)).toEqual([
+    donors,
+    donors,
+    donors,
+  ]);
+});
+
+test("replaces a corrupt replica once a donor is verified, after removing its vote", async () => {
   const cluster = await NodeLossSimulation.start(THREE);
   const claim = cluster.findIntactClaimUid("shop-2");
+  recordPageCheck(cluster, "shop-1");
   cluster.agents.overrideStatus("shop-2", CORRUPT);
   await cluster.reconcileUntil(() => cluster.findVoterId("shop-2") === undefined);
   expect(cluster.findIntactClaimUid("shop-2")).toBe(claim);
@@ -180,6 +268,7 @@ test("replaces a corrupt replica at once, after removing its vote", async () => 
 test("a corrupt replica regains its vote at once if the primary turns out to be corrupt too", async () => {
   const cluster = await NodeLossSimulation.start(THREE);
   const voter = cluster.findVoterId("shop-2");
+  recordPageCheck(cluster, "shop-1");
   cluster.agents.overrideStatus("shop-2", CORRUPT);
   await cluster.reconcileUntil(() => cluster.findVoterId("shop-2") === undefined);
   cluster.agents.overrideStatus("shop-0", { corruption: CORRUPT.corruption });

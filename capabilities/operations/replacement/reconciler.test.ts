@@ -77,12 +77,6 @@ test.each<[string, Preparation, reason: string, message: string]>([
   ],
   ["there is no primary", (cluster) => cluster.loseNodeOf("shop-1"), "NoHealthyMajority", "has no primary"],
   [
-    "it may have been an asynchronous primary",
-    ({ agents }) => agents.overrideStatus("shop-0", { lossy: true, ...describePeer({}) }),
-    "UnreplicatedCommits",
-    "may hold the only copy of some commits",
-  ],
-  [
     "writes wait for its zone",
     ({ agents }) => agents.overrideStatus("shop-0", { secondZone: { is: "waits", members: ["shop-2"] } }),
     "ZoneRequired",
@@ -194,6 +188,34 @@ test("replaces an asynchronous replica that has followed the current primary", a
   await cluster.loseNodeOf("shop-2");
   await cluster.reconcile(REPLACE_AFTER_MS);
   expect(cluster.operations).toHaveLength(1);
+});
+
+test("spares a lost asynchronous primary, also after a switch to raft, until the loss is accepted", async () => {
+  const cluster = await NodeLossSimulation.start(buildReplacementSpec({ topology: "async" }));
+  cluster.restartsController = true;
+  await cluster.loseNodeOf("shop-0");
+  await cluster.wait(REPLACE_AFTER_MS);
+  await cluster.patchSpec({ topology: "raft" });
+  await cluster.wait(HOUR_MS);
+  expect(cluster.operations).toEqual([]);
+  expect(cluster.findReplacement("shop-0")).toMatchObject({
+    reason: "UnreplicatedCommits",
+    message: expect.stringMatching(/asynchronous failover.*rebuild shop-0 --accept-loss$/),
+  });
+});
+
+test("spares a member that a quorum recovery left behind, although a majority is healthy", async () => {
+  const cluster = await NodeLossSimulation.start(THREE);
+  await cluster.loseNodeOf("shop-2");
+  const ids = {
+    clusterId: "7d3c1a52-0000-4000-8000-000000000001",
+    formerClusterIds: [cluster.status.clusterId!],
+  };
+  for (const name of ["shop-0", "shop-1"]) cluster.agents.overrideStatus(name, ids);
+  await cluster.wait(1_000);
+  await cluster.wait(HOUR_MS);
+  expect(cluster.operations).toEqual([]);
+  expect(cluster.findReplacement("shop-2")?.message).toContain("before the recovery from quorum loss");
 });
 
 test("spares the holder of pre-restore data", async () => {

@@ -17,6 +17,7 @@ import type { ObservedClusterState } from "../../core/reconciler/observed";
 import type { ClusterStatusChange, Reconciler } from "../../core/reconciler/reconciler";
 import { REQUEUE_BLOCKED_MS } from "../../core/reconciler/requeueDelays";
 import { isOperationFinished } from "../status";
+import { findPageCheck, findVerifiedDonor, listPossibleDonors } from "./donor";
 import {
   advisePerformingRebuild,
   findMemberBlocker,
@@ -106,7 +107,7 @@ async function advanceReplacements(
     (operation) => getReplacedInstanceName(operation) !== undefined,
   );
   let active = operations.find((operation) => !isOperationFinished(operation));
-  const replacements = active ? [describeProgress(active)] : [];
+  const replacements = active ? [describeProgress(context, active)] : [];
   for (const instance of candidates) {
     if (active && getReplacedInstanceName(active) === instance.name) continue;
     const verdict =
@@ -117,7 +118,7 @@ async function advanceReplacements(
     if ("reason" in verdict) replacements.push({ name: instance.name, ...verdict });
     else {
       active = await requestRebuild(context, instance, verdict.cause);
-      replacements.push(describeProgress(active));
+      replacements.push(describeProgress(context, active));
     }
   }
   return replacements;
@@ -171,15 +172,35 @@ async function requestRebuild(
 }
 
 /** `Removing` takes the instance out of the next intent (scaling/instances/reconcile.ts). */
-function describeProgress(operation: MySQLOperation): ReplacementStatus {
+function describeProgress(context: ReconcileContext, operation: MySQLOperation): ReplacementStatus {
   const { metadata, status } = operation;
   const progress = status?.conditions?.find(({ type }) => type === "Complete")?.message;
   const hasStarted = status?.steps?.some(({ phase }) => phase !== "Pending") === true;
+  const name = getReplacedInstanceName(operation) ?? "";
+  const donor = operation.spec.cancel === true ? undefined : chooseDonor(context, name);
   return {
-    name: getReplacedInstanceName(operation) ?? "",
+    name,
+    ...(donor !== undefined && { donor }),
     reason: isRemovingOldMember(operation) ? "Removing" : hasStarted ? "Rebuilding" : "Waiting",
     message: `MySQLOperation ${metadata.name}: ${progress ?? "The operation is about to start."}`,
   };
+}
+
+/**
+ * The intent restricts the clone to this donor. Once the old volume is gone, waiting protects nothing, so a
+ * donor that has failed is given up.
+ */
+function chooseDonor(context: ReconcileContext, name: string): string | undefined {
+  const { cluster, members } = context;
+  const instance = members.all.find((one) => one.name === name);
+  if (instance && isCorrupt(instance)) return findVerifiedDonor(context, instance);
+  const chosen = cluster.status?.replacements?.find((one) => one.name === name)?.donor;
+  const donor = members.all.find((one) => one.name === chosen);
+  if (!instance || !donor) return undefined;
+  const isUsable = donor.member
+    ? listPossibleDonors(context, instance).includes(donor) && findPageCheck(context, donor)?.passed === true
+    : measureSilenceMs(context, donor) < REPORT_AFTER_MS;
+  return isUsable ? chosen : undefined;
 }
 
 function buildWithheldEvents({ before, after }: ClusterStatusChange): ClusterEvent[] {

@@ -40,8 +40,8 @@ const findCondition = ({ conditions }: ClusterStatus) =>
   conditions?.find(({ type }) => type === "StorageHealthy");
 
 test.each([
-  ["a replica", [{}, corrupt("shop.orders"), {}], /on shop-1, in "shop\.orders"\..*porpoise rebuild shop-1$/],
-  ["the primary", [corrupt("a.b"), {}, {}], /switchover shop.*porpoise rebuild shop-0$/],
+  ["a replica", [{}, corrupt("shop.orders"), {}], /on shop-1, in "shop\.orders"\. Check the node's disk/],
+  ["the primary", [corrupt("a.b"), {}, {}], /on shop-0, in "a\.b"/],
   ["a single instance", [corrupt("a.b")], /Drop each corrupt table.*restore a backup/],
   ["a table whose name has control characters", [corrupt("a.\u001b[2J")], /"a\.\\u001b\[2J"/],
   ["a member that cannot start", [{}, corrupt(), {}], /a tablespace that its log identifies/],

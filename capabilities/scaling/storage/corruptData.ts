@@ -10,27 +10,17 @@ export function describeCorruptData(facts: ClusterStatusContext): string | undef
   const instances = (facts.observed.instances ?? []).filter(({ kind }) => kind !== "witness");
   const corrupt = instances.filter(isCorrupt);
   if (corrupt.length === 0) return keepWhileSilent(facts, instances);
-  const remedy = instances.every(isCorrupt) ? NO_INTACT_COPY : describeRebuild(corrupt, facts);
+  const remedy = instances.every(isCorrupt) ? NO_INTACT_COPY : "Check the node's disk.";
   return `${corrupt.map(describeDamage).join(" ")} ${remedy}`;
 }
 
-const FOUND = "InnoDB found a corrupt page";
+const FOUND = "There is a corrupt page";
 const introduce = (name: string): string => `${FOUND} on ${name}, in `;
 
 /** A table's name may contain any character, so it is quoted with escapes. */
 function describeDamage({ name, member }: ObservedInstance): string {
   const tables = (member?.corruption?.tables ?? []).map((table) => JSON.stringify(table));
   return `${introduce(name)}${tables.length === 0 ? "a tablespace that its log identifies" : tables.join(", ")}.`;
-}
-
-function describeRebuild(
-  corrupt: readonly ObservedInstance[],
-  { cluster, members }: ClusterStatusContext,
-): string {
-  const rebuild = `kubectl porpoise rebuild ${corrupt.map(({ name }) => name).join(" ")}`;
-  return corrupt.some(({ name }) => name === members.leader?.name)
-    ? `Move the primary to an intact member (kubectl porpoise switchover ${cluster.metadata.name}), then replace the corrupt data: ${rebuild}`
-    : `Check the node's disk, and replace the corrupt data: ${rebuild}`;
 }
 
 /** A member whose agent does not respond, as during a restart, has not been repaired. */

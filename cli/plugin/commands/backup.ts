@@ -15,6 +15,11 @@ export const backupCommand = defineCommand({
       valueName: "NAME",
       help: "Backup store to use. Defaults to the first in spec.backup.stores.",
     },
+    from: {
+      type: "string",
+      valueName: "SOURCE",
+      help: "Instance to back up: replica, primary or an ordinal. Defaults to spec.backup.from.",
+    },
     differential: {
       type: "boolean",
       help: "Store only the pages that differ from the last full backup, if there is one.",
@@ -48,7 +53,7 @@ kubectl porpoise backup shop --snapshot
 # Dump one database and keep the dump for 30 days
 kubectl porpoise backup shop --database=orders --expires=30d`,
   async run(call) {
-    const { store, expires, wait, "no-wait": noWait } = call.flags;
+    const { store, from, expires, wait, "no-wait": noWait } = call.flags;
     if (wait && noWait) throw createUsageError("--wait and --no-wait cannot be used together");
     const method = selectMethod(call.flags);
     const cluster = await resolveClusterArgument(call, call.args[0]);
@@ -61,6 +66,7 @@ kubectl porpoise backup shop --database=orders --expires=30d`,
     }
     const details = {
       ...(store !== undefined && { store }),
+      ...(from !== undefined && { from: parseSource(from) }),
       ...method,
       ...(expires !== undefined && { expires }),
     };
@@ -69,6 +75,12 @@ kubectl porpoise backup shop --database=orders --expires=30d`,
     return createResourceAndWait(call, { object, getProgress: getBackupProgress, cancelCommand });
   },
 });
+
+function parseSource(from: string): string | number {
+  if (/^\d{1,3}$/.test(from)) return Number(from);
+  if (from === "replica" || from === "primary") return from;
+  throw createUsageError(`--from must be replica, primary or an ordinal such as 2; got ${from}`);
+}
 
 interface MethodFlags {
   readonly differential?: boolean;

@@ -7,6 +7,7 @@ import { readApplicationCredentials } from "../../kit/clients/access";
 import { findLongestWriteGap } from "../../kit/clients/outage";
 import { readCluster, readInstancePods } from "../../kit/cluster/read";
 import { buildVictimScanSql } from "../../kit/faults/corruptPage";
+import { provideStore, WITHOUT_ARCHIVE } from "../backups";
 import type { DrillContext } from "../context";
 import type { Drill } from "../drill";
 import { BASE_SPEC } from "../drillCluster";
@@ -99,13 +100,29 @@ function returnOldNode(drill: DrillContext): Promise<void> {
   });
 }
 
+/** Runs the backup command that the status prints, and returns the instance that it verifies. */
+async function verifyDonor(drill: DrillContext): Promise<string> {
+  await drill.waitUntil("the replacement to wait for a verified donor", async () => {
+    const { replacements = [] } = await readStatus(drill);
+    return replacements[0]?.reason === "UnverifiedDonor" || JSON.stringify(replacements);
+  });
+  const { replacements = [], quorum } = await readStatus(drill);
+  expect(quorum?.voters).toBe(3);
+  const [, donor = "", command] = /Verify (\S+) \((.*?)\)/.exec(replacements[0]?.message ?? "") ?? [];
+  await drill.shell(`${command} --no-wait`);
+  return donor;
+}
+
 async function corruptReplica(drill: DrillContext): Promise<void> {
   const table = `${(await readApplicationCredentials(drill.cluster)).database}.victim`;
   const { instance } = await damageReplica(drill, table);
   const scan = async () => (await connectToMember(drill, "replica")).query(buildVictimScanSql(table));
   await expectUndisturbedWrites(drill, async () => {
     drill.log(`the scan ended with ${await scan().then(() => "success", String)}`);
+    const donor = await verifyDonor(drill);
     await waitForReplacement(drill, instance);
+    const query = ["--field-selector=reason=Cloned", "-o", "jsonpath={.items[*].message}"];
+    expect(await drill.kubectl("get", "events", ...query)).toContain(donor);
   });
   expect((await scan())[0]).toEqual([{ bytes: "900000" }]);
 }
@@ -130,7 +147,9 @@ export const REPLACEMENT_DRILLS: readonly Drill[] = [
   {
     name: "corrupt-replica-replaced",
     instances: [3],
+    prepare: provideStore,
     spec: () => ({
+      ...WITHOUT_ARCHIVE,
       config: { ...BASE_SPEC.config, innodb_buffer_pool_load_at_startup: "OFF" },
       failover: { ...BASE_SPEC.failover, replaceAfter: "1h" },
     }),

@@ -19,6 +19,8 @@ export interface TablespaceCheckResult {
   readonly withoutChecksum: number;
   /** The check stops at the first corrupt page. */
   readonly corruptPage?: CorruptPage;
+  /** Accompanies a corrupt page, unless the header is unreadable. */
+  readonly layout?: Pick<TablespaceLayout, "spaceId" | "pageBytes">;
 }
 
 /** Offsets in a page. The fields from `spaceId` to `flags` exist in page 0 only. */
@@ -167,7 +169,7 @@ export async function checkTablespace(
     }
     while (scanner && rest.length >= scanner.layout.pageBytes) {
       const corruptPage = scanner.check(rest.subarray(0, scanner.layout.pageBytes));
-      if (corruptPage) return { ...scanner.pageCounts, corruptPage };
+      if (corruptPage) return { ...scanner.pageCounts, layout: scanner.layout, corruptPage };
       rest = rest.subarray(scanner.layout.pageBytes);
     }
     rest = Buffer.from(rest);
@@ -176,7 +178,8 @@ export async function checkTablespace(
     return { verified: 0, withoutChecksum: 0, corruptPage: { page: 0, fault: "header" } };
   // At the latest, this loop ends at the next descriptor page.
   for (let page = scanner.nextPage; page < Math.max(1, scanner.layout.freeLimit); page += 1) {
-    if (scanner.mustExist(page)) return { ...scanner.pageCounts, corruptPage: { page, fault: "truncated" } };
+    if (scanner.mustExist(page))
+      return { ...scanner.pageCounts, layout: scanner.layout, corruptPage: { page, fault: "truncated" } };
     if (page % scanner.layout.pageBytes === 0) break;
   }
   return scanner.pageCounts;

@@ -3,6 +3,7 @@
  * starts.
  */
 import { isIP } from "node:net";
+import { getInstanceName } from "../../../../api/kinds/names";
 import { quoteAccount, quoteString } from "../../../../api/mysql/quote";
 import { computeBackoffMs } from "../../../../utils/backoff";
 import { isDonorBusyError } from "../../../../utils/cloneSessions";
@@ -52,8 +53,9 @@ export const cloneFromDonor: MysqldActionHandler<"clone"> = async (context, acti
     const completed = await includeRemoteClusterGtids(server, action);
     const { isDataIntact, sharedGtids, abortReason } = await prepare(context, completed);
     if (abortReason !== undefined) return { type: "cloneAborted", term, reason: abortReason };
+    let source: CloneSource;
     try {
-      const source = await selectDonor(server, action, findLastBarrierTerm(sharedGtids, action.clusterId));
+      source = await selectDonor(server, action, findLastBarrierTerm(sharedGtids, action.clusterId));
       const role = source.donor === action.leader ? "primary" : "replica";
       await runClone(server, source, action.urgent === true ? "nobody" : role);
     } catch (error) {
@@ -66,9 +68,10 @@ export const cloneFromDonor: MysqldActionHandler<"clone"> = async (context, acti
         };
       throw error;
     }
-    await startOnClonedData(server);
+    await startOnClonedData(server, source.donor);
     const has = computeReceivedGtids(await server.readGtidSets(server.session("clone")));
-    return { type: "cloned", term, hasAllReceived: isDataIntact && containsGtidText(has, sharedGtids) };
+    const hasAllReceived = isDataIntact && containsGtidText(has, sharedGtids);
+    return { type: "cloned", term, donor: source.donor, hasAllReceived };
   });
   return [end, await buildMysqldReadyEvent(server)];
 };
@@ -117,21 +120,39 @@ async function prepare(context: MysqldActionContext, action: CloneAction): Promi
 /** No suitable donor was found, so CLONE was not started. */
 class NoDonorError extends Error {}
 
+interface CloneSource {
+  readonly donor: MemberId;
+  readonly password: string;
+}
+
+/** The replacement of a corrupt member has no fallback, because only its donor is verified (ADR 0101). */
+function listDonors({ options }: MysqldServer, { donor, leader }: CloneAction): MemberId[] {
+  const offered = [...new Set([donor, leader])];
+  const required = options.getRequiredDonor?.();
+  if (required === undefined) return offered;
+  return [offered.find((member) => getInstanceName(member) === required) ?? required];
+}
+
+/** A clone copies the damage, so it inherits the mark. Returns whether there is one. @throws if that is unknown */
+async function saveMarkOf({ options, corruption }: MysqldServer, donor: MemberId): Promise<boolean> {
+  const mark = await options.fetchPeerCorruption?.(donor);
+  await corruption.saveDonorMark(mark);
+  return mark !== undefined;
+}
+
 /**
  * Prefers the requested donor and falls back to the primary. The requested one may have a stopped applier or
  * an empty volume by now, and cloning it would destroy one of the few copies of the data. @throws
  * NoDonorError
  * @param last the donor must have a transaction from this term or a later one
  */
-async function selectDonor(
-  server: MysqldServer,
-  { donor, leader, clusterId, avoidsLeader }: CloneAction,
-  last: RaftTerm,
-): Promise<{ readonly donor: MemberId; readonly password: string }> {
+async function selectDonor(server: MysqldServer, action: CloneAction, last: RaftTerm): Promise<CloneSource> {
+  const { leader, clusterId, avoidsLeader } = action;
   const rejections: string[] = [];
-  for (const member of new Set([donor, leader])) {
+  for (const member of listDonors(server, action)) {
     try {
-      if (member === leader && avoidsLeader === true) throw new Error("its data is corrupt");
+      const isMarked = await saveMarkOf(server, member);
+      if (member === leader ? avoidsLeader === true : isMarked) throw new Error("its data is corrupt");
       const { executed, version, password, isOffline } = await queryPeerGtids(server.options, member);
       // It may have lost power since it was chosen, and its data may not be verified yet.
       if (isOffline && member !== leader) throw new Error("it is no longer serving as a replica");
@@ -173,14 +194,17 @@ async function isDataIntactAfterError(server: MysqldServer, error: unknown): Pro
   return true;
 }
 
-async function startOnClonedData(server: MysqldServer): Promise<void> {
+async function startOnClonedData(server: MysqldServer, donor: MemberId): Promise<void> {
   const { datadir } = server.options.paths;
   // A clone ends with a shutdown that takes several seconds and is not needed.
   await server.kill();
   await server.waitUntilExited();
   await resetServerUuid(datadir);
   await removeDoublewriteFiles(datadir);
-  await server.corruption.clear();
+  // The donor may have been marked during the clone.
+  const mark = await server.options.fetchPeerCorruption?.(donor).catch(() => undefined);
+  if (mark) await server.corruption.saveDonorMark(mark);
+  await server.corruption.adoptDonorMark();
   await bootMysqld(server);
   // The donor's replication channel was copied and names relay logs that are not here.
   await server.session("clone").query("RESET REPLICA ALL");
@@ -192,6 +216,7 @@ async function startOnClonedData(server: MysqldServer): Promise<void> {
  */
 export async function cloneFromGroupMember(server: MysqldServer, donor: MemberId): Promise<void> {
   const { password } = await queryPeerGtids(server.options, donor);
+  await saveMarkOf(server, donor);
   const session = server.session("clone");
   const next = server.nextExit();
   try {
@@ -208,7 +233,7 @@ export async function cloneFromGroupMember(server: MysqldServer, donor: MemberId
 
 async function runClone(
   server: MysqldServer,
-  { donor, password }: { readonly donor: MemberId; readonly password: string },
+  { donor, password }: CloneSource,
   donorRole: Parameters<typeof computeCloneLimitOptions>[1],
 ): Promise<void> {
   const { options } = server;

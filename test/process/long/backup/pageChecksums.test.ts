@@ -104,6 +104,7 @@ test.each([
         file: expect.stringContaining(file),
         page: 4,
         fault: "checksum",
+        suspectPage: { file, offset: offset - 60 },
       });
       await flipBit(file, offset);
     }

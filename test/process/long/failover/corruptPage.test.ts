@@ -4,6 +4,12 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import {
+  getDirectoryStore,
+  prepareBackupJobConfig,
+  startBackupJobProcess,
+} from "../../../kit/backup/backupJob";
+import { buildReleasedPrograms, RELEASE_0_5_0 } from "../../../kit/process/releasedAgents";
+import {
   DAMAGED_PAGE,
   buildVictimScanSql,
   buildVictimTableSql,
@@ -75,6 +81,39 @@ const waitForOutOfService = (member: LoopbackInstance): Promise<unknown> =>
     const outcome = await member.connect().then((connection) => connection.end(), String);
     return !ready && phase.startsWith("its data is corrupt") && /offline/.test(outcome ?? "");
   });
+
+/** Purged binary logs make the stopped member clone over its data. The first of `others` is the primary. */
+async function forceClone(member: LoopbackInstance, others: readonly LoopbackInstance[]): Promise<void> {
+  await others[0]?.sql("CREATE TABLE app.missed (id INT PRIMARY KEY)");
+  for (const other of others)
+    await waitUntil("the purge", async () => {
+      await other.sql("SELECT 1 FROM app.missed");
+      await other.sql("FLUSH BINARY LOGS");
+      await other.sql("PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY");
+      return (await other.sql("SHOW BINARY LOGS")).length === 1;
+    });
+  await member.start();
+}
+
+/** Marks two of three members, clones the third from them, and repairs all by dropping the table. */
+async function expectInheritedMark(cluster: LoopbackCluster): Promise<void> {
+  await createTable(cluster);
+  const [first, second, recipient] = cluster.instances;
+  for (const donor of [first, second]) await damage(cluster, donor);
+  if ((await cluster.waitForPrimary()) !== first) await switchOverTo(cluster, first);
+  await recipient.terminate();
+  for (const donor of [second, first]) {
+    await readPageInBackground(donor);
+    await waitForCorruption(donor);
+  }
+  await forceClone(recipient, [first, second]);
+  await waitForCorruption(recipient);
+  await waitForOutOfService(recipient);
+  expect(readFileSync(recipient.logFile, "utf8")).not.toContain("MY-011906");
+  await first.sql(`DROP TABLE ${TABLE}`);
+  await cluster.waitForPrimary();
+  expect((await recipient.status()).corruption).toBeUndefined();
+}
 
 test("a sole primary that crashes on a corrupt page keeps serving, remembers the table and forgets it once it is dropped", async () => {
   const cluster = await startCluster(1);
@@ -165,15 +204,8 @@ test("a corrupt primary hands over if failover is automatic, rejects clients, lo
   await successor.start();
   await cluster.waitForPrimary({ ready: 2 });
 
-  // Purged binary logs make the member clone over its data.
   await victim.kill();
-  await survivor.sql("CREATE TABLE app.missed (id INT PRIMARY KEY)");
-  await waitUntil("the clone", async () => {
-    await survivor.sql("FLUSH BINARY LOGS");
-    await survivor.sql("PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY");
-    return (await survivor.sql("SHOW BINARY LOGS")).length === 1;
-  });
-  await victim.start();
+  await forceClone(victim, [survivor]);
   await cluster.waitForPrimary();
   expect((await victim.status()).corruption).toBeUndefined();
   expect(await victim.sql(buildVictimScanSql(TABLE))).toEqual([{ bytes: "900000" }]);
@@ -210,3 +242,55 @@ testInNamespace(
     expect(await joiner.sql(buildVictimScanSql(TABLE))).toEqual([{ bytes: "900000" }]);
   },
 );
+
+test.each([
+  ["this release", undefined],
+  ["release 0.5.0", RELEASE_0_5_0],
+])("a clone inherits the mark of a donor that runs %s, until the table is dropped", async (_, commit) => {
+  const released = commit && (await buildReleasedPrograms(commit));
+  const programs = (ordinal: number) => (ordinal < 2 ? released : undefined);
+  await expectInheritedMark(
+    await startWritableCluster({ subnet: 92, members: 3, config, programs, ...RELAXED_FAILOVER_TIMING }),
+  );
+});
+
+testInNamespace("a clone inherits the mark in a group, until the table is dropped", async () => {
+  const { cluster } = await startGroupCluster({ config });
+  await cluster.putIntent({ initialised: true });
+  await expectInheritedMark(cluster);
+});
+
+test("a failed backup marks only the member that stores the page, and a clone uses the required donor", async () => {
+  const cluster = await startCluster(3);
+  await createTable(cluster);
+  const {
+    primary,
+    replicas: [victim, intact],
+  } = await waitForRoles(cluster);
+  await damage(cluster, victim);
+  const job = prepareBackupJobConfig(cluster, victim, { store: getDirectoryStore(cluster), uid: "10000001" });
+  const { result } = await startBackupJobProcess(cluster.directory, "backup", job).exit;
+  const page = "corruption" in result ? result.corruption?.suspectPage : undefined;
+  expect(page).toMatchObject({ file: "app/victim.ibd" });
+  expect((await victim.status()).corruption).toBeUndefined();
+
+  // To the intact member, this looks like damage in the Job's copy.
+  const statuses = [await victim.status(), await intact.status()];
+  await cluster.putIntent({
+    suspectPages: Object.fromEntries(statuses.map(({ serverUuid = "" }) => [serverUuid, page!])),
+    donors: { [victim.name]: primary.name },
+  });
+  await waitForCorruption(victim);
+  await waitUntil("the comparison", () =>
+    readFileSync(intact.logFile, "utf8").includes("does not store the damaged page"),
+  );
+  expect((await intact.status()).corruption).toBeUndefined();
+
+  // The leader offers the intact replica.
+  await victim.kill();
+  await forceClone(victim, [primary]);
+  await cluster.waitForPrimary();
+  const [clone] = await victim.sql("SELECT source FROM performance_schema.clone_status");
+  expect(clone?.["source"]).toContain(primary.host);
+  expect((await victim.status()).corruption).toBeUndefined();
+});
