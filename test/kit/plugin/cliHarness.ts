@@ -159,14 +159,17 @@ export class CliTestHarness {
   /** The external commands that were run, such as `kubectl exec`. */
   readonly executedCommands: (readonly string[])[] = [];
   /** Supplies the result of an external command whose output the CLI captures. */
-  onCapture: (program: readonly string[], input: string) => CapturedProcessOutput = () => ({
+  onCapture: (
+    program: readonly string[],
+    input: string,
+  ) => CapturedProcessOutput | Promise<CapturedProcessOutput> = () => ({
     code: 0,
     out: "",
     err: "",
   });
   /** Starts an external command whose output the CLI streams. By default, `onCapture` supplies that output. */
   startProcess = async (program: readonly string[], input: string): Promise<StreamingProcess> => {
-    const { out, ...result } = this.onCapture(program, input);
+    const { out, ...result } = await this.onCapture(program, input);
     const lines = Readable.from(out.split("\n").slice(0, -1));
     return { lines, ended: Promise.resolve(result), stop: () => undefined };
   };

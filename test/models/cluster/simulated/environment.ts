@@ -1,41 +1,15 @@
-/** Runs Porpoise's real admission rules and reconcilers against the simulated Kubernetes and agents. */
-import type { PorpoiseResource, ClusterRef } from "../../../../api/kinds/object";
-import type { CapabilityDependencies } from "../../../../capabilities/capability";
-import * as capabilities from "../../../../capabilities/index";
-import { ClusterLookup } from "../../../../capabilities/core/reconciler/clusterLookup";
-import type { ReconcileDependencies } from "../../../../capabilities/core/loop/dependencies";
-import { reconcileCluster } from "../../../../capabilities/core/loop/reconcile";
-import { sortReconcilers } from "../../../../capabilities/core/reconciler/reconcilerOrder";
-import { KubeObjectApplier } from "../../../../lib/kube/apply";
-import type { KubeObject, Pod } from "../../../../lib/kube/objects";
-import { ADMISSION_RULES_BY_KIND } from "../../../kit/controller/admissions";
-import { SAMPLE_CONTROLLER_SETTINGS } from "../../../kit/controller/fakes";
-import { decideAdmission } from "../../../../webhooks/decision";
-import type { AdmissionReader } from "../../../../webhooks/common/reader";
-import { validateCluster } from "../../../../webhooks/mysqlcluster/validate";
+/** The simulated cluster to which the model applies changes, mistakes and reverts. */
+import type { Pod } from "../../../../lib/kube/objects";
 import { arbitraryCommand } from "../commands";
-import {
-  buildManifest,
-  buildProvidedObjects,
-  type Environment,
-  type Request,
-  type Response,
-} from "../environment";
+import { buildProvidedObjects, type Environment } from "../environment";
 import { describeStatus, isConverged, readObservation, type Observation } from "../observation";
-import { merge } from "../../../kit/controller/mergePatch";
-import { applySchemaDefaults, SPEC_SCHEMAS, validateSchema, type Fields } from "../schema";
+import type { Fields } from "../schema";
 import type { SequenceProfile } from "../sequences";
 import { SimulatedAgents } from "./agents";
 import { NAMESPACE, ValidatingKube } from "./apiServer";
-import { listContainerStatuses } from "./kubelet";
+import { CLOCK_STEPS_MS, SimulatedControlPlane } from "./controlPlane";
 import { NODES } from "./scheduler";
-import { advanceKubernetes, STORAGE_CLASSES } from "./workloads";
-
-/** The clock moves in growing steps while nothing happens, so that the controller's timeouts expire. */
-const CLOCK_STEPS_MS = [2_000, 20_000, 180_000, 1_000_000];
-
-/** The other kinds have work queues with real timers, so here they only pass through admission. */
-const RECONCILED_RECORDS = ["MySQLOperation", "MySQLReadPool", "MySQLRestore"];
+import { STORAGE_CLASSES } from "./workloads";
 
 export const QUICK_FORM: SequenceProfile = {
   command: arbitraryCommand(["settle", "settle", "settle", 0, 1, 2, 4]),
@@ -58,58 +32,7 @@ function createAgents(server: ValidatingKube, state?: SimulatedAgents["state"]):
 
 const convergedBySpec = new Map<Fields, SimulatedEnvironment>();
 
-export class SimulatedEnvironment implements Environment {
-  private readonly dependencies: ReconcileDependencies;
-  private idleTicks = 0;
-  reconcileErrors: string[] = [];
-
-  private constructor(
-    readonly server: ValidatingKube,
-    readonly agents = createAgents(server),
-  ) {
-    const settings = merge(SAMPLE_CONTROLLER_SETTINGS, { images: { engine: "mysql" } });
-    const now = () => new Date(server.clockMs);
-    const clusters = new ClusterLookup(server, {
-      get: ({ kind, name }) => server.findByName(kind, name) ?? null,
-      list: ({ kind }) => server.all(kind),
-      isNamespaceSynced: () => true,
-    });
-    const dependencies: Partial<CapabilityDependencies> = {
-      kube: server,
-      agents,
-      clusters,
-      settings,
-      now,
-      enqueue: () => undefined,
-      hasRecordChanged: () => true,
-    };
-    const runtimes = Object.values(capabilities).map((capability) =>
-      capability.setUp(dependencies as CapabilityDependencies),
-    );
-    const watches = runtimes
-      .flatMap((runtime) => runtime.watches)
-      .filter(({ query }) => RECONCILED_RECORDS.includes(query.kind));
-    server.onChange = (object, previous) => {
-      if (isProgress(object, previous)) this.idleTicks = 0;
-      for (const watch of watches.filter(({ query }) => query.kind === object.kind)) {
-        watch.onChanged(object, () => undefined);
-        if (!server.findByName(object.kind, object.metadata.name)) watch.onDeleted?.(object, () => undefined);
-      }
-    };
-    this.dependencies = {
-      kube: server,
-      agents,
-      applier: new KubeObjectApplier(server, server.nowMs, ({ kind, name }) => server.findByName(kind, name)),
-      settings,
-      validate: (cluster, previous) => validateCluster(cluster, previous),
-      reconcilers: sortReconcilers(runtimes.flatMap(({ reconcilers }) => reconcilers)),
-      lastIntentByPod: new Map(),
-      bundleSentAtByPod: new Map(),
-      now,
-    };
-    agents.advance();
-  }
-
+export class SimulatedEnvironment extends SimulatedControlPlane<SimulatedAgents> implements Environment {
   /** Returns a converged cluster. Each spec is created only once and then copied, which saves generating keys. */
   static async start(spec: Fields): Promise<SimulatedEnvironment> {
     const original = convergedBySpec.get(spec) ?? (await SimulatedEnvironment.create(spec));
@@ -122,7 +45,7 @@ export class SimulatedEnvironment implements Environment {
     const server = new ValidatingKube();
     for (const object of [...NODES, ...STORAGE_CLASSES, ...buildProvidedObjects(NAMESPACE)])
       server.store(object);
-    const environment = new SimulatedEnvironment(server);
+    const environment = new SimulatedEnvironment(server, createAgents(server));
     const { denial } = await environment.submit({ verb: "create", kind: "MySQLCluster", name: "shop", spec });
     if (denial !== undefined) throw new Error(denial);
     for (let tick = 0; tick < 10; tick++) await environment.advance();
@@ -137,50 +60,6 @@ export class SimulatedEnvironment implements Environment {
     const restarted = new SimulatedEnvironment(this.server, this.agents);
     for (const operation of this.server.all("MySQLOperation")) this.server.onChange(operation, operation);
     return restarted;
-  }
-
-  async submit(request: Request): Promise<Response> {
-    const { server } = this;
-    const { verb, kind, name } = request;
-    const admission = ADMISSION_RULES_BY_KIND[kind as keyof typeof ADMISSION_RULES_BY_KIND];
-    const reader = {
-      get: async (kind, namespace, name) =>
-        (await server.get({ apiVersion: "", kind, namespace, name })) ?? null,
-      list: (kind, namespace) => server.list({ apiVersion: "", kind, namespace }),
-      version: async () => ({ major: "1", minor: "34" }),
-    } as AdmissionReader;
-    const previous = server.findByName<PorpoiseResource<string, ClusterRef>>(kind, name);
-    const written = merge(previous, { ...buildManifest(request), metadata: { name, namespace: NAMESPACE } })!;
-    const spec = applySchemaDefaults(SPEC_SCHEMAS[kind]!, written.spec);
-    const [denial] = validateSchema(SPEC_SCHEMAS[kind]!, spec, previous?.spec);
-    if (denial !== undefined) return { denial, warnings: [] };
-    const next = merge(written, {
-      spec,
-      metadata: admission.buildDefaults(written, { user: "admin", previous }),
-    });
-    const decision = decideAdmission(
-      await (verb === "delete"
-        ? admission.reviewDeletion(next, reader)
-        : admission.review(next, previous, reader)),
-    );
-    if (!decision.allowed) return { denial: decision.message, warnings: [] };
-    if (verb === "delete") server.remove(next);
-    else server.store(next);
-    this.idleTicks = 0;
-    return { warnings: decision.warnings };
-  }
-
-  async advance(stepMs = CLOCK_STEPS_MS[this.idleTicks++] ?? 2_000): Promise<void> {
-    const { server, agents } = this;
-    const agentState = JSON.stringify(agents.state);
-    server.clockMs += stepMs;
-    this.reconcileErrors = await reconcileCluster(this.dependencies, `${NAMESPACE}/shop`).then(
-      () => [],
-      listRootCauses,
-    );
-    advanceKubernetes(server);
-    agents.advance();
-    if (JSON.stringify(agents.state) !== agentState) this.idleTicks = 0;
   }
 
   async observe(): Promise<Observation> {
@@ -206,22 +85,4 @@ export class SimulatedEnvironment implements Environment {
     this.agents.advance();
     this.idleTicks = 0;
   }
-}
-
-/** Events, the cluster's status and the states of a crash loop change even when nothing else will. */
-function isProgress(object: KubeObject, previous: KubeObject | undefined): boolean {
-  if (object.kind === "Event") return false;
-  if (
-    object.metadata.generation !== previous?.metadata.generation ||
-    object.metadata.deletionTimestamp !== undefined
-  )
-    return true;
-  if (object.kind !== "Pod") return object.kind !== "MySQLCluster";
-  return listContainerStatuses(object).every(({ restartCount }) => restartCount < 2);
-}
-
-function listRootCauses(error: unknown): string[] {
-  if (error instanceof AggregateError) return error.errors.flatMap(listRootCauses);
-  if (error instanceof Error && error.cause !== undefined) return listRootCauses(error.cause);
-  return [(error as { readonly reason?: string }).reason ?? String(error)];
 }

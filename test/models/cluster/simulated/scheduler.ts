@@ -9,7 +9,7 @@ import { listContainers, toAmount, type Claim } from "./validation";
 const ALLOCATABLE = { cpu: "8", memory: "24Gi", "ephemeral-storage": "100Gi", pods: "110" };
 const SELECTED_NODE = "volume.kubernetes.io/selected-node";
 
-export const NODES = ["a", "b", "c"].map((zone): KubeObject & Fields => ({
+export const buildNode = (zone: string): KubeObject & Fields => ({
   apiVersion: "v1",
   kind: "Node",
   metadata: {
@@ -26,7 +26,9 @@ export const NODES = ["a", "b", "c"].map((zone): KubeObject & Fields => ({
     capacity: ALLOCATABLE,
     conditions: [{ type: "Ready", status: "True" }],
   },
-}));
+});
+
+export const NODES = ["a", "b", "c"].map(buildNode);
 
 export const listClaimNames = ({ spec }: Pod): string[] =>
   (spec?.volumes ?? []).flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []);

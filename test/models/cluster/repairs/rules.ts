@@ -1,0 +1,141 @@
+/** Compares what Porpoise says and does with the true state of the simulated members. */
+import type { MySQLClusterStatus } from "../../../../api/kinds/mysqlcluster";
+import { computeElectionQuorum } from "../../../../api/plan/quorum";
+import type { ReplicatingAgents } from "./agents";
+import type { Incident } from "./incidents";
+import {
+  APPLIER_ERROR,
+  findFence,
+  findLeader,
+  isVoter,
+  listMissing,
+  type ClusterState,
+  type Member,
+} from "./members";
+
+export type Rule =
+  | "dead end"
+  | "failed command"
+  | "vague advice"
+  | "lost data"
+  | "needless consent"
+  | "outage"
+  | "false status";
+export type ReportViolation = (rule: Rule, detail: string) => void;
+
+const isIntact = (member: Member): boolean =>
+  member.isReachable &&
+  member.errant === "" &&
+  !member.isApplierStopped &&
+  !member.isCorrupt &&
+  !member.clone;
+
+const isServing = (cluster: ClusterState, member: Member): boolean =>
+  isIntact(member) && isVoter(cluster, member) && !findFence(member);
+
+export const isRepaired = (cluster: ClusterState): boolean =>
+  cluster.isOpen && cluster.members.every((one) => isServing(cluster, one) && !one.isFull && !one.isLagging);
+
+/** Tries the loss of each member on a copy of the cluster. */
+function findIndispensableMember({ cluster, protocol }: ReplicatingAgents): Member | undefined {
+  return cluster.members.find((lost) => {
+    const members = cluster.members.map((one) => ({ ...one, isReachable: one.isReachable && one !== lost }));
+    const copy = { ...cluster, members };
+    for (let step = 0; step < 3; step++) protocol.step(copy);
+    return !copy.isOpen;
+  });
+}
+
+/** Call this when the members have not changed for 30 s. */
+export function checkStatus(
+  agents: ReplicatingAgents,
+  { phase, conditions = [] }: MySQLClusterStatus,
+  report: ReportViolation,
+): void {
+  const { cluster } = agents;
+  const find = (wanted: string) => conditions.find(({ type }) => type === wanted);
+  const reject = (detail: string) => report("false status", detail);
+  const { status, reason } = find("FaultTolerant")!;
+  const needed = status === "True" && findIndispensableMember(agents);
+  if (needed) reject(`FaultTolerant is True, but writes stop without ${needed.name}`);
+  if (isRepaired(cluster) && status !== "True" && reason !== "LossyAsync")
+    reject(`FaultTolerant is ${status} (${reason}) in a healthy cluster`);
+  if ((find("Available")?.status === "True") !== cluster.isOpen)
+    reject("Available does not say whether the primary is open");
+  if (phase === "Ready" && !(cluster.isOpen && cluster.members.every((one) => isServing(cluster, one))))
+    reject("the phase is Ready, but not every member serves");
+  if (phase === "Updating") reject("the phase is Updating, but nothing is changing");
+  const hasStoppedApplier = [...agents.members.values()].some(({ applierError }) => applierError);
+  if (hasStoppedApplier && !conditions.some(({ message }) => message.includes(APPLIER_ERROR)))
+    reject("no condition quotes the applier's error");
+}
+
+/** Tracks the data that survived the incident, and the losses to which the administrator has consented. */
+export class DataLedger {
+  /** The commits that the incident itself destroyed. A primary may still not open without them unasked. */
+  private readonly destroyed: readonly number[];
+  private diverged: readonly Member[];
+  private waived: readonly number[] = [];
+
+  constructor(
+    private readonly cluster: ClusterState,
+    private readonly incident: Incident,
+    private readonly report: ReportViolation,
+  ) {
+    this.destroyed = this.listUnstored();
+    this.diverged = cluster.members.filter(({ errant }) => errant !== "");
+  }
+
+  private listUnstored(): readonly number[] {
+    return this.cluster.members.reduce(listMissing, this.cluster.acknowledged);
+  }
+
+  waive(commits: readonly number[]): void {
+    this.waived = [...this.waived, ...commits];
+  }
+
+  check(): void {
+    const { cluster } = this;
+    const unserved = cluster.isOpen ? listMissing(cluster.acknowledged, findLeader(cluster)!) : [];
+    const deleted = this.listUnstored().filter((commit) => !this.destroyed.includes(commit));
+    if ([...unserved, ...deleted].some((commit) => !this.waived.includes(commit)))
+      this.report("lost data", "an acknowledged commit is gone");
+    for (const member of this.diverged)
+      if (!cluster.members.includes(member) || member.clone === "running")
+        this.report("lost data", `the errant transactions of ${member.name} are gone`);
+  }
+
+  consentToRebuild(names: readonly string[]): void {
+    const { members } = this.cluster;
+    const targets = members.filter(({ name }) => names.includes(name));
+    const others = members.filter((one) => !targets.includes(one) && one.isReachable);
+    const unique = others.reduce(
+      listMissing,
+      targets.flatMap(({ received }) => received),
+    );
+    // Nobody can know what an unreachable member of an asynchronous cluster holds.
+    const isUnknown = this.incident.topology === "async" && targets.some(({ isReachable }) => !isReachable);
+    if (unique.length === 0 && !isUnknown && targets.every(({ errant }) => errant === ""))
+      this.report("needless consent", "the rebuilt member has no data of its own");
+    this.waive(unique);
+    this.diverged = this.diverged.filter((one) => !targets.includes(one));
+  }
+
+  consentToRecovery(survivor: Member): void {
+    const {
+      members,
+      acknowledged,
+      configuration: { voters },
+    } = this.cluster;
+    const lost = listMissing(acknowledged, survivor);
+    const present = members.filter((one) => one.isReachable && voters.includes(one.id));
+    // Unless enough voters are present, nobody can know that the others hold no later commits.
+    const needed = this.incident.topology === "group" ? voters.length : computeElectionQuorum(voters.length);
+    if (lost.length === 0 && present.length >= needed && this.diverged.length === 0)
+      this.report("needless consent", "a recovery was advised although no data could be lost");
+    const better = members.find((one) => isIntact(one) && listMissing(lost, one).length < lost.length);
+    if (better) this.report("lost data", `the recovery discards commits that ${better.name} holds intact`);
+    this.waive(lost);
+    this.diverged = [];
+  }
+}
