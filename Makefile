@@ -145,6 +145,9 @@ test-sim: $(DEPS) ## Run the seeded simulation. The first seed, FROM, defaults t
 test-model: $(DEPS) ## Apply generated changes, mistakes and reverts to simulated clusters ## SEQUENCES=2000 SEED=1
 	@SEQUENCES=$(or $(SEQUENCES),2000) SEED=$(SEED) node_modules/.bin/vitest run --project unit --reporter=dot --bail=5 test/models/cluster/model.test.ts
 
+test-repair-model: $(DEPS) ## Repair every combination of unhealthy simulated members with the printed commands ## ONLY=raft/healthy,diverged SAMPLES=120 SEED=1
+	@SAMPLES=$(SAMPLES) SEED=$(SEED) node_modules/.bin/vitest run --project unit --reporter=dot --bail=5 -t "$(or $(ONLY),.)" test/models/cluster/repairs
+
 test-store-model: $(DEPS) ## Check retention, pruning and restores over simulated months against a model ## SEQUENCES=2000 SEED=1
 	@SEQUENCES=$(or $(SEQUENCES),2000) SEED=$(SEED) PATH="$$PWD/node_modules/.bin:$$PATH" vitest run --project unit --reporter=dot --bail=5 test/models/backupStore
 

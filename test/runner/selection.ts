@@ -121,6 +121,7 @@ export const SLOW_UNIT_FILES: readonly string[] = [
   "test/kit/leakedTimers.test.ts",
   "test/models/cluster/model.test.ts",
   "test/models/cluster/regressions.test.ts",
+  "test/models/cluster/repairs/repairs.test.ts",
   "test/unit/plan/crashDuringChange.test.ts",
   "test/unit/plan/planAccuracy.test.ts",
   "test/unit/plan/specFields.test.ts",

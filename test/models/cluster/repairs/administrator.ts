@@ -11,10 +11,6 @@ const PATIENCE_MS = 360_000;
 const MAX_ROUNDS = 20;
 const MAX_TICKS = 100;
 
-/** The new size is the administrator's choice, so the status may name only the field. */
-const EXPANSION_ADVICE = /(raise|increase) spec\.storage\.size/i;
-const EXPANSION_COMMAND = `kubectl patch mysql shop --type=merge -p '{"spec":{"storage":{"size":"2Gi"}}}'`;
-
 export interface Exceptions {
   readonly mayStayDown: boolean;
   readonly mayLoseUnreplicatedCommits: boolean;
@@ -32,7 +28,6 @@ export class RepairingAdministrator {
     incident: Incident,
   ) {
     this.ledger = new DataLedger(simulation.agents.cluster, incident, this.report);
-    simulation.agents.onRecovery = (survivor) => this.ledger.consentToRecovery(survivor);
   }
 
   static async handle(incident: Incident, exceptions: Exceptions): Promise<RepairingAdministrator> {
@@ -76,11 +71,7 @@ export class RepairingAdministrator {
     this.transcript.push(`$ kubectl porpoise status shop\n${/^Status .*/m.exec(page)?.[0]}\n${advice}`);
     if (advice.includes("fix the problem described"))
       this.report("vague advice", "the action names no remedy");
-    const lines = [
-      ...listPrintedCommands(page, "shop"),
-      ...(EXPANSION_ADVICE.test(advice) ? [EXPANSION_COMMAND] : []),
-    ];
-    return lines.find((line) => !this.executed.has(line));
+    return listPrintedCommands(page, "shop").find((line) => !this.executed.has(line));
   }
 
   private async run(line: string): Promise<void> {
@@ -88,8 +79,10 @@ export class RepairingAdministrator {
     this.transcript.push(`$ ${line}`);
     for (const args of splitCommandLine(line)) {
       if (args.includes("--accept-loss")) this.ledger.consentToRebuild(args);
-      const { hasFailed, output } = await runKubectl(this.simulation, args);
+      const { hasFailed, output, wasConfirmed } = await runKubectl(this.simulation, args);
       this.transcript.push(output);
+      const { lastRecovery } = this.simulation.agents;
+      if (wasConfirmed && lastRecovery) this.ledger.consentToRecovery(lastRecovery);
       if (hasFailed) this.report("failed command", `${line}: ${output.split("\n").at(-1)}`);
     }
   }

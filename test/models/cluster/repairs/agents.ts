@@ -3,6 +3,7 @@ import { devNull } from "node:os";
 import { QuorumRecoveryHandler } from "../../../../agent/http/recovery";
 import { silentLog } from "../../../../agent/runtime/log";
 import type { MemberSummary } from "../../../../agent/topology/member";
+import { parseQuantity } from "../../../../api/kinds/quantity";
 import type { ClusterIntent } from "../../../../api/wire/intent";
 import type { MemberStatus } from "../../../../api/wire/memberStatus";
 import type { InPlaceRebuildRequest } from "../../../../api/wire/rebuild";
@@ -11,7 +12,7 @@ import type { AgentAddress, AgentTlsCredentials } from "../../../../lib/agentCli
 import type { Pod } from "../../../../lib/kube/objects";
 import { buildSampleMemberStatus, buildSamplePrimarySlice, FakeAgents } from "../../../kit/controller/fakes";
 import type { ValidatingKube } from "../simulated/apiServer";
-import { toAmount, type Claim } from "../simulated/validation";
+import type { Claim } from "../simulated/validation";
 import {
   APPLIER_ERROR,
   createServerUuid,
@@ -29,6 +30,11 @@ import {
 
 export const VOLUME_SIZE = "1Gi";
 
+export interface QuorumRecovery {
+  readonly survivor: Member;
+  readonly voters: readonly string[];
+}
+
 const createClusterState = (): ClusterState => ({
   members: [],
   configuration: { term: 0, version: 0, voters: [], witnesses: [], k: 0 },
@@ -41,8 +47,8 @@ const createClusterState = (): ClusterState => ({
 });
 
 export class ReplicatingAgents extends FakeAgents {
-  /** Called before a quorum recovery takes effect. */
-  onRecovery: (survivor: Member) => void = () => undefined;
+  /** The survivor of the last quorum recovery, and the voters before it. */
+  lastRecovery?: QuorumRecovery;
   private readonly recoveryHandlers = new Map<Member, QuorumRecoveryHandler>();
 
   constructor(
@@ -104,14 +110,16 @@ export class ReplicatingAgents extends FakeAgents {
     };
     const pod = this.server.findByName<Pod>("Pod", `${name}-0`);
     member.isReachable = pod?.status?.phase === "Running" && !this.server.isOnLostNode(pod);
-    member.isFull &&= this.readCapacityBytes(member) <= toAmount(VOLUME_SIZE);
+    member.isFull &&= this.readCapacityBytes(member) <= parseQuantity(VOLUME_SIZE);
     if (member.isReachable && !findFence(member)) leaveSupersededCluster(member);
     return member;
   }
 
   private readCapacityBytes({ name }: Member): number {
-    return toAmount(
-      this.server.findByName<Claim>("PersistentVolumeClaim", `data-${name}-0`)?.status?.capacity?.["storage"],
+    return parseQuantity(
+      this.server.findByName<Claim>("PersistentVolumeClaim", `data-${name}-0`)?.status?.capacity?.[
+        "storage"
+      ] ?? VOLUME_SIZE,
     );
   }
 
@@ -194,20 +202,19 @@ export class ReplicatingAgents extends FakeAgents {
       : ({ accepted: false, reason: "no eligible target" } as const);
   }
 
-  async rebuildInPlace(
+  override async rebuild(
     { host }: AgentAddress,
     _credentials: AgentTlsCredentials,
     request: InPlaceRebuildRequest,
   ) {
     const member = this.connect(host);
     const { rebuildsInPlace, mysqld, leader = member.id } = this.buildStatus(member);
-    if (member.clone || request.serverUuid !== member.serverUuid) return undefined;
+    if (member.clone || request.serverUuid !== member.serverUuid) return;
     if (!rebuildsInPlace || mysqld !== "running" || leader === member.id)
-      return { refusal: `${member.name} is not a follower whose mysqld runs` };
+      throw new Error(`${member.name} is not a follower whose mysqld runs`);
     if (![request.errant, ""].includes(member.errant))
-      return { refusal: `${member.name} has other errant transactions` };
+      throw new Error(`${member.name} has other errant transactions`);
     member.clone = "needed";
-    return undefined;
   }
 
   /** Answers POST /v1/recover with the agent's real handler. */
@@ -262,7 +269,7 @@ export class ReplicatingAgents extends FakeAgents {
 
   private becomeSoleMember(survivor: Member, clusterId: string): void {
     const { cluster } = this;
-    this.onRecovery(survivor);
+    this.lastRecovery = { survivor, voters: cluster.configuration.voters };
     survivor.formerClusterIds = [...survivor.formerClusterIds, survivor.clusterId!];
     survivor.abstains = false;
     cluster.clusterId = clusterId;

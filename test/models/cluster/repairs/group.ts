@@ -13,6 +13,7 @@ import {
   listMissing,
   listResponsive,
   replicate,
+  STOPPED_BY_FULL_DISK,
   type ClusterState,
   type Member,
   type Protocol,
@@ -29,8 +30,8 @@ function buildOutsideReport(member: Member): ReceivedGroupReport {
   return {
     from: id,
     term,
-    standing: "out",
-    has: clone ? undefined : formatGtids(received, errant),
+    standing: member.isFull ? "down" : "out",
+    has: clone || member.isFull ? undefined : formatGtids(received, errant),
     isCopying: clone && true,
     group: configuration && {
       term: configuration.term,
@@ -63,7 +64,9 @@ function decideWithoutGroup(cluster: ClusterState, member: Member): GroupAction 
 
 /** A member that leaves cleanly shrinks the group. One that vanishes can be expelled only by a majority. */
 function updateView(cluster: ClusterState): void {
-  const reachable = listInside(cluster).filter(({ isReachable }) => isReachable);
+  const reachable = listInside(cluster).filter(
+    (one) => one.isReachable && (!one.isFull || one.id === cluster.leaderId),
+  );
   const staying = listResponsive(cluster).filter((one) => reachable.includes(one) && canStay(one));
   const vanished = cluster.view.length - reachable.length;
   cluster.view = staying.length > vanished ? staying.map(({ id }) => id) : [];
@@ -71,7 +74,7 @@ function updateView(cluster: ClusterState): void {
   const founder = listResponsive(cluster).find(
     (one) => decideWithoutGroup(cluster, one).do === "requestVotes",
   );
-  if (!founder || founder.isApplierStopped || founder.isFull) return;
+  if (!founder || founder.isApplierStopped) return;
   // Whatever the founder has becomes the history of the group.
   founder.errant = "";
   cluster.view = [founder.id];
@@ -96,7 +99,7 @@ function step(cluster: ClusterState): void {
   const responsive = listResponsive(cluster);
   for (const member of responsive) if (!cluster.view.includes(member.id)) join(cluster, member, leader);
   // The members also record those that could join at any time (agent/group/core/lastGroup.ts).
-  const voters = responsive.map(({ id }) => id);
+  const voters = responsive.filter((one) => !one.isFull || one === leader).map(({ id }) => id);
   const { version, voters: recorded } = cluster.configuration;
   if (String(voters) !== String(recorded))
     cluster.configuration = { term: cluster.term, version: version + 1, voters, witnesses: [], k: 0 };
@@ -121,6 +124,7 @@ function reportOutside(cluster: ClusterState, member: Member): Partial<MemberSta
       leader && !member.clone && listResponsive(cluster).includes(member)
         ? formatGtids(listMissing(member.received, leader), member.errant)
         : "",
+    ...(member.isFull && { ...STOPPED_BY_FULL_DISK, errant: "" }),
   };
 }
 
@@ -164,7 +168,8 @@ function reportInside(cluster: ClusterState, member: Member): Partial<MemberStat
 }
 
 /** Mirrors agent/group/loop/topology.ts. */
-function findRecoveryBlocker({ view }: ClusterState, { id, name, clone, configuration }: Member) {
+function findRecoveryBlocker({ view }: ClusterState, { id, name, clone, configuration, isFull }: Member) {
+  if (isFull && !view.includes(id)) return { reason: `mysqld is not running on ${name}` };
   if (clone || !configuration) return { reason: `${name} does not have a complete copy of the data` };
   return view.includes(id)
     ? ({ code: "HasQuorum", reason: `${name} is in a group that still has a majority` } as const)
@@ -173,12 +178,10 @@ function findRecoveryBlocker({ view }: ClusterState, { id, name, clone, configur
 
 export const GROUP: Protocol = {
   step,
-  // A full disk blocks the primary's commits, but causes no failover (docs/topologies.md).
+  // A full disk stops a secondary's mysqld, but only blocks the primary's commits (docs/topologies.md).
   listCommitHolders: (cluster) => (findLeader(cluster)?.isFull ? [] : listInside(cluster)),
   listSuccessors: (cluster) =>
-    listInside(cluster).filter(
-      ({ id, isLagging, isFull }) => id !== cluster.leaderId && !isLagging && !isFull,
-    ),
+    listInside(cluster).filter(({ id, isLagging }) => id !== cluster.leaderId && !isLagging),
   report: (cluster, member) =>
     (cluster.view.includes(member.id) ? reportInside : reportOutside)(cluster, member),
   assessSurvivor: (cluster, member) => ({

@@ -7,6 +7,20 @@ import type { MemberStatus } from "../../../../api/wire/memberStatus";
 export const WITNESS = "shop-witness";
 export const APPLIER_ERROR = "Check constraint 'shift_chk_1' is violated. (error 3819)";
 
+const DISK_FULL = "mysqld failed to start: No space left on device";
+export const WITHOUT_MYSQLD = {
+  mysqld: "down",
+  received: undefined,
+  executed: undefined,
+  serverUuid: undefined,
+} as const;
+export const STOPPED_BY_FULL_DISK = {
+  ...WITHOUT_MYSQLD,
+  phase: `${DISK_FULL}; retrying`,
+  cause: DISK_FULL,
+  causeReason: "Other",
+} as const;
+
 export type Configuration = NonNullable<MemberStatus["configuration"]>;
 
 /** An instance together with its volume. It exists for as long as the volume does. */

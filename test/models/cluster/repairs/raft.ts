@@ -15,14 +15,14 @@ import {
   listMissing,
   listResponsive,
   replicate,
+  STOPPED_BY_FULL_DISK,
+  WITHOUT_MYSQLD,
   WITNESS,
   type ClusterState,
   type Configuration,
   type Member,
   type Protocol,
 } from "./members";
-
-const DISK_FULL = "mysqld failed to start: No space left on device";
 
 const canVote = ({ isFull, clone }: Member): boolean => !isFull && clone === undefined;
 const canFollow = (member: Member): boolean => canVote(member) && !isWitness(member) && member.errant === "";
@@ -180,7 +180,6 @@ function describeFollower(member: Member, leader: Member | undefined): string {
   if (member.errant !== "")
     return `diverged: has errant transactions ${member.errant}; rejecting clients until it is rebuilt`;
   if (!member.configuration) return "waiting for the primary to add this member to the cluster";
-  if (member.isFull) return `${DISK_FULL}; retrying`;
   if (member.clone) return "cloning data from another member";
   if (!leader) return "no primary is reachable";
   return member.isApplierStopped ? `replication has stopped: ${APPLIER_ERROR}` : `following ${leader.name}`;
@@ -204,13 +203,8 @@ function reportFollower(cluster: ClusterState, member: Member): Partial<MemberSt
     phase: describeFollower(member, leader),
     lagMs: isApplying ? getLagMs(member) : undefined,
     abstains: member.abstains || undefined,
-    ...(member.isFull && { cause: DISK_FULL, causeReason: "Other" }),
-    ...((member.isFull || isWitness(member)) && {
-      mysqld: "down",
-      received: undefined,
-      executed: undefined,
-      serverUuid: undefined,
-    }),
+    ...(member.isFull && STOPPED_BY_FULL_DISK),
+    ...(isWitness(member) && WITHOUT_MYSQLD),
   };
 }
 

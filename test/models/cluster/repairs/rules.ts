@@ -1,7 +1,7 @@
 /** Compares what Porpoise says and does with the true state of the simulated members. */
 import type { MySQLClusterStatus } from "../../../../api/kinds/mysqlcluster";
 import { computeElectionQuorum } from "../../../../api/plan/quorum";
-import type { ReplicatingAgents } from "./agents";
+import type { QuorumRecovery, ReplicatingAgents } from "./agents";
 import type { Incident } from "./incidents";
 import {
   APPLIER_ERROR,
@@ -121,18 +121,14 @@ export class DataLedger {
     this.diverged = this.diverged.filter((one) => !targets.includes(one));
   }
 
-  consentToRecovery(survivor: Member): void {
-    const {
-      members,
-      acknowledged,
-      configuration: { voters },
-    } = this.cluster;
+  consentToRecovery({ survivor, voters }: QuorumRecovery): void {
+    const { members, acknowledged } = this.cluster;
     const lost = listMissing(acknowledged, survivor);
     const present = members.filter((one) => one.isReachable && voters.includes(one.id));
     // Unless enough voters are present, nobody can know that the others hold no later commits.
     const needed = this.incident.topology === "group" ? voters.length : computeElectionQuorum(voters.length);
     if (lost.length === 0 && present.length >= needed && this.diverged.length === 0)
-      this.report("needless consent", "a recovery was advised although no data could be lost");
+      this.report("needless consent", "the recovery asked for consent although no data could be lost");
     const better = members.find((one) => isIntact(one) && listMissing(lost, one).length < lost.length);
     if (better) this.report("lost data", `the recovery discards commits that ${better.name} holds intact`);
     this.waive(lost);

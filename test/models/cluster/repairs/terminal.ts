@@ -11,6 +11,7 @@ const KIND_BY_RESOURCE: Readonly<Record<string, string>> = { pod: "Pod", pvc: "P
 interface CommandResult {
   readonly hasFailed: boolean;
   readonly output: string;
+  readonly wasConfirmed?: boolean;
 }
 
 /** The administrator confirms every question. */
@@ -30,7 +31,11 @@ async function runPlugin(simulation: Simulation, args: readonly string[]): Promi
       (error: unknown) => ({ code: 1, out: "", err: String(error) }),
     );
   const { code, out, err } = await plugin.runCommand(...args);
-  return { hasFailed: code !== 0, output: code === 0 ? out : out + err.trim().split("\n").at(-1) };
+  return {
+    wasConfirmed: plugin.prompts.length > 0,
+    hasFailed: code !== 0,
+    output: code === 0 ? out : out + err.trim().split("\n").at(-1),
+  };
 }
 
 export const readStatusPage = async (simulation: Simulation): Promise<string> =>
