@@ -38,15 +38,15 @@ const titles = new Set<string>();
 function definePair(shape: keyof typeof SPECS, ...choices: readonly (readonly UnhealthyState[])[]): void {
   const order = Object.keys(MEMBER_FAULTS);
   const states = choices
-    .map((all) => all[Math.floor(random() * all.length)]!)
+    .map((all) => all[Math.floor(random() * all.length)])
     .sort((a, b) => order.indexOf(a) - order.indexOf(b));
   const hitsPrimary = shape === "raft" && states[1] === "empty" && random() < 0.5;
   const title = `${shape} cluster with ${states.join(" and ")}${hitsPrimary ? " (the primary)" : ""} members`;
   if (titles.has(title)) return definePair(shape, ...choices);
   titles.add(title);
   repairTest(`pair ${titles.size}: repairs the ${title}`, SPECS[shape], async ({ primary, replicas }) => {
-    const victims = [replicas[0]!, hitsPrimary ? primary : (replicas[1] ?? WITNESS)];
-    for (const [index, state] of states.entries()) await MEMBER_FAULTS[state](victims[index]!);
+    const victims = [replicas[0], hitsPrimary ? primary : (replicas[1] ?? WITNESS)];
+    for (const [index, state] of states.entries()) await MEMBER_FAULTS[state](victims[index]);
     await waitUntil(
       "the status to show the faults",
       async () => (await readCluster(WARD))?.status?.phase !== "Ready",

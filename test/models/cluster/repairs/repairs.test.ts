@@ -20,7 +20,7 @@ const findExceptions = (incident: Incident): Exceptions => ({
   mayStayDown: !hasIntactCopy(incident),
   // docs/topologies.md: an asynchronous failover loses the commits that had not reached every replica.
   mayLoseUnreplicatedCommits:
-    incident.topology === "async" && ["full", "fenced", "empty", "lost"].includes(incident.instances[0]!),
+    incident.topology === "async" && ["full", "fenced", "empty", "lost"].includes(incident.instances[0]),
 });
 
 /** One cause can strike all replicas alike, so the quick form includes each such incident. */

@@ -30,11 +30,11 @@ const isIntact = (member: Member): boolean =>
   !member.isCorrupt &&
   !member.clone;
 
-const isServing = (cluster: ClusterState, member: Member): boolean =>
-  isIntact(member) && isVoter(cluster, member) && !findFence(member);
+const areAllServing = (cluster: ClusterState): boolean =>
+  cluster.isOpen && cluster.members.every((one) => isIntact(one) && isVoter(cluster, one) && !findFence(one));
 
 export const isRepaired = (cluster: ClusterState): boolean =>
-  cluster.isOpen && cluster.members.every((one) => isServing(cluster, one) && !one.isFull && !one.isLagging);
+  areAllServing(cluster) && cluster.members.every(({ isFull, isLagging }) => !isFull && !isLagging);
 
 /** Tries the loss of each member on a copy of the cluster. */
 function findIndispensableMember({ cluster, protocol }: ReplicatingAgents): Member | undefined {
@@ -62,8 +62,7 @@ export function checkStatus(
     reject(`FaultTolerant is ${status} (${reason}) in a healthy cluster`);
   if ((find("Available")?.status === "True") !== cluster.isOpen)
     reject("Available does not say whether the primary is open");
-  if (phase === "Ready" && !(cluster.isOpen && cluster.members.every((one) => isServing(cluster, one))))
-    reject("the phase is Ready, but not every member serves");
+  if (phase === "Ready" && !areAllServing(cluster)) reject("the phase is Ready, but not every member serves");
   if (phase === "Updating") reject("the phase is Updating, but nothing is changing");
   const hasStoppedApplier = [...agents.members.values()].some(({ applierError }) => applierError);
   if (hasStoppedApplier && !conditions.some(({ message }) => message.includes(APPLIER_ERROR)))
