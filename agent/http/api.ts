@@ -5,6 +5,7 @@ import type { MemberStatus } from "../../api/wire/memberStatus";
 import { getErrorMessage } from "../../utils/errorMessage";
 import { ACCOUNTS_INSPECTION_REQUEST_SCHEMA } from "../../api/wire/accountsInspection";
 import { PASSWORDS_REQUEST_SCHEMA } from "../../api/wire/passwords";
+import { IN_PLACE_REBUILD_REQUEST_SCHEMA } from "../../api/wire/rebuild";
 import { parseWireMessage } from "../../api/wire/schema";
 import { KILL_REQUEST_SCHEMA } from "../../api/wire/sessions";
 import { TRANSACTION_SKIP_REQUEST_SCHEMA, WRITER_ROLE_REQUEST_SCHEMA } from "../../api/wire/site";
@@ -113,6 +114,15 @@ export function collectMemberStatus(
 
 const toConflictResponse = (error: unknown) => ({ status: 409, reason: getErrorMessage(error) });
 
+function requestRebuild(topology: ReplicationTopology, body: unknown): ReturnType<AgentApi["rebuild"]> {
+  const request = parseWireMessage(IN_PLACE_REBUILD_REQUEST_SCHEMA, body);
+  if (typeof request === "string") return { status: 400, reason: request };
+  const reason = topology.rebuildInPlace
+    ? topology.rebuildInPlace(request)
+    : "this member can be rebuilt only on a new volume";
+  return reason === undefined ? undefined : { status: 409, reason };
+}
+
 /** Creates the handlers of port 9443. */
 export function createAgentApi(dependencies: AgentApiDependencies): AgentApi {
   const { topology, intents, publisher, onIntent } = dependencies;
@@ -151,6 +161,7 @@ export function createAgentApi(dependencies: AgentApiDependencies): AgentApi {
         : dependencies.mysql.handleSiteRequest(request).catch(toConflictResponse);
     },
     recover: (body) => dependencies.recovery.handle(body),
+    rebuild: (body) => requestRebuild(topology, body),
     restore: (body) => dependencies.inPlaceRestore.handle(body),
     testDisk: () => dependencies.mysql.testDisk(),
     verify: (body) => dependencies.verification.handle(body),

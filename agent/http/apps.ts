@@ -24,6 +24,7 @@ import { DISK_TEST_PATH } from "../../api/wire/diskProbe";
 import type { AgentUpdateResponse } from "../../api/wire/agentUpdate";
 import { ROUTE_PATH, type AgentRoute } from "../../api/wire/route";
 import type { SwitchoverResponse } from "../../api/wire/transfer";
+import { IN_PLACE_REBUILD_PATH } from "../../api/wire/rebuild";
 import type { QuorumRecoveryResult, QuorumRecoveryPlan } from "../../api/wire/recovery";
 import type { InPlaceRestoreResponse } from "../../api/wire/restore";
 import type { EndpointPublishOutcome } from "../routing/publish/conditionalWrite";
@@ -62,6 +63,8 @@ export interface AgentApi {
   publish(request: PublishEndpointsRequest): Promise<EndpointPublishOutcome>;
   readPrimaryAddresses(): Promise<PrimaryAddressesResponse | ErrorResponse>;
   recover(body: unknown): Promise<QuorumRecoveryPlan | QuorumRecoveryResult | QuorumRecoveryRejection>;
+  /** Returns undefined if the request was accepted. */
+  rebuild(body: unknown): ErrorResponse | undefined;
   restore(body: unknown): Promise<InPlaceRestoreResponse | InPlaceRestoreRejection>;
   verify(body: unknown): DataVerificationReport | VerificationRejection;
   /** Starts a write test of the data volume, and returns at once. */
@@ -179,6 +182,11 @@ export function createAgentApiApp(api: AgentApi, isAgent: AgentIdentityCheck): E
     send(response, await api.handleSiteCommand(request.body, "skip")),
   );
   app.post("/v1/recover", async (request, response) => send(response, await api.recover(request.body)));
+  app.post(IN_PLACE_REBUILD_PATH, (request, response) => {
+    const rejection = api.rebuild(request.body);
+    if (rejection === undefined) response.status(204).end();
+    else send(response, rejection);
+  });
   app.post("/v1/verify", (request, response) => send(response, api.verify(request.body)));
   app.post(DISK_TEST_PATH, (_request, response) => {
     api.testDisk();

@@ -54,6 +54,9 @@ function addGauges(registry: Registry, source: AgentMetricsSource): void {
   );
   gauge("mysqld_up", "1 if mysqld is running", () => Number(source.status().mysqld === "running"));
   gauge("diverged", "1 if the member has errant transactions", () => Number(source.status().errant !== ""));
+  gauge("applier_stopped", "1 if an error has stopped the member's replication applier", () =>
+    Number(source.status().applierError !== undefined),
+  );
   gauge("data_corrupt", "1 if InnoDB has found a corrupt page in the member's data", () =>
     Number(source.status().corruption !== undefined),
   );
@@ -143,7 +146,7 @@ function addProbeGauges(
   });
 }
 
-/** The values come from mysqld and reset when it restarts, as Prometheus expects of a counter. */
+/** The values reset when mysqld or the agent restarts, as Prometheus expects of a counter. */
 function addCommitCounters(registry: Registry, source: AgentMetricsSource): void {
   const counter = (name: string, help: string, read: () => number | undefined): void => {
     new Counter({
@@ -166,6 +169,9 @@ function addCommitCounters(registry: Registry, source: AgentMetricsSource): void
     "acknowledgement_wait_seconds",
     "Total time that commit groups have waited for acknowledgements",
     () => source.acknowledgementWaits?.()?.seconds,
+  );
+  counter("suspended_seconds", "Total time that the primary has paused its clients to ride out stalls", () =>
+    seconds(source.status().suspendedMs),
   );
   counter(
     "conflicts",

@@ -80,6 +80,7 @@ export function buildMemberStatus(input: MemberStatusInput): MemberStatus {
     errant: report.errant,
     harmless: report.harmless,
     applierError: report.applierError,
+    suspendedMs: report.suspendedMs,
     abstains: report.abstains,
     rebuildsInPlace: report.rebuildsInPlace,
     corruption: snapshot.corruption,

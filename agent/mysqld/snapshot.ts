@@ -60,5 +60,7 @@ export interface MysqldSnapshot {
   readonly reservedNames?: readonly string[];
   readonly needsAccountProvisioning?: true;
   readonly hasRootConflict?: true;
+  /** See MemberStatus. */
+  readonly applierError?: string;
   readonly replication?: { readonly receiver: string; readonly applier: string; readonly error?: string };
 }

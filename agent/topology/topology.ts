@@ -5,6 +5,7 @@
  */
 import type { GtidText } from "../../api/mysql/gtid";
 import type { ClusterIntent } from "../../api/wire/intent";
+import type { InPlaceRebuildRequest } from "../../api/wire/rebuild";
 import type { MemberHistory } from "./history";
 import type { LeadershipEpoch, MemberSummary, TopologyStatusReport, ReadEndpointCandidate } from "./member";
 import type { RecoveryRejectionCode } from "../../api/wire/recovery";
@@ -88,6 +89,8 @@ export interface ReplicationTopology {
    * to exit.
    */
   startSwitchover(request: { readonly to?: string; readonly reason: string }): void;
+  /** Starts a clone onto the same volume, or returns why it cannot. A group always uses a new volume. */
+  rebuildInPlace?(request: InPlaceRebuildRequest): string | undefined;
   getSwapReadiness(): DataSwapReadiness;
   /** Switches over if possible, stops mysqld and exits the agent. */
   close(): void;

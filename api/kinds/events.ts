@@ -10,6 +10,7 @@ export const EVENT_TYPE_BY_REASON = {
   SwitchoverDropped: "Warning",
   FailedOver: "Warning",
   Fenced: "Warning",
+  RepeatedStalls: "Warning",
   WritesBlocked: "Warning",
   QuorumLost: "Warning",
   QuorumRegained: "Normal",

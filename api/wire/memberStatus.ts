@@ -278,7 +278,7 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
   corruption: maybe(CORRUPTION_SCHEMA),
   /** GTIDs that make this member diverged; empty when it is not. */
   errant: stringSchema,
-  /** Local transactions in `received` that changed no data, such as FLUSH. Agents up to 0.5.0 omit this. */
+  /** GTIDs that are known to have changed no data, such as FLUSH. Agents up to 0.5.0 omit this. */
   harmless: maybe(stringSchema),
   /**
    * MySQL's error, from when the applier stops until it gets past the transaction that failed. Agents up to
@@ -287,6 +287,8 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
   applierError: maybe(stringSchema),
   /** The member has lost transactions that it acknowledged (protocol.md, Abstaining). Since 0.6.0. */
   abstains: trueOrAbsentSchema,
+  /** For how long this agent has paused clients in stalls that it rode out as the primary. Since 0.6.0. */
+  suspendedMs: maybe(numberSchema),
   /** The agent supports POST /v1/rebuild (rebuild.ts). Group members and agents up to 0.5.0 do not. */
   rebuildsInPlace: trueOrAbsentSchema,
   /** The number of voters, how many of them an election needs, and how many are reachable. */

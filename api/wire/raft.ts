@@ -80,6 +80,8 @@ const HEALTH = objectSchema({
   address: stringSchema,
   /** The pod's node. Agents of earlier releases omit it. */
   node: maybe(stringSchema),
+  /** The applier cannot get past a transaction, so the member could not open as the primary. Since 0.6.0. */
+  isApplierStopped: maybe(booleanSchema),
 });
 export type FollowerHealth = InferMessage<typeof HEALTH>;
 
@@ -168,7 +170,10 @@ export const RAFT_MESSAGE_SCHEMAS = {
      * does not know whether it has received it checks and replies immediately.
      */
     marker: maybe(gtidSetSchema),
+    /** This includes `harmless`, which agents before 0.6.0 must not take for errant. */
     electedSet: gtidSetSchema,
+    /** The GTIDs that are known to have changed no data (agent/raft/core/harmless.ts). */
+    harmless: maybe(gtidSetSchema),
     serverUuid: stringSchema,
     /**
      * Empty if the recipient already has them (serverUuids.ts). The list is unbounded, because each
@@ -198,6 +203,8 @@ export const RAFT_MESSAGE_SCHEMAS = {
     canSuspend: maybe(booleanSchema),
     /** The leader's lease has expired, so a newer leader may exist. */
     isSuspended: maybe(booleanSchema),
+    /** The leader is giving up its role because it stalled repeatedly (agent/raft/core/repeatedStalls.ts). */
+    isYielding: maybe(booleanSchema),
     /** The leader's data is corrupt, so it is a donor only as a last resort (agent/raft/core/corruption.ts). */
     isCorrupt: maybe(booleanSchema),
   }),
@@ -238,6 +245,10 @@ export const RAFT_MESSAGE_SCHEMAS = {
     health: HEALTH,
     /** The follower has executed the elected set and could take over (agent/raft/core/laggingLeader.ts). */
     canOpen: maybe(booleanSchema),
+    /** The harmless GTIDs that the heartbeat did not list. */
+    harmless: maybe(gtidSetSchema),
+    /** How much of its stall budget the follower has used (agent/raft/core/repeatedStalls.ts). */
+    stalledMs: maybe(numberSchema),
     /** The follower's data is corrupt (agent/raft/core/corruption.ts). */
     isCorrupt: maybe(booleanSchema),
   }),
@@ -270,6 +281,8 @@ export const RAFT_MESSAGE_SCHEMAS = {
      * transactions.
      */
     votedIf: maybe(gtidSetSchema),
+    /** As in the heartbeat, which may arrive later. */
+    isYielding: maybe(booleanSchema),
   }),
 
   /** A follower that abstains asks the leader for a marker. */

@@ -15,6 +15,8 @@ export type InjectedBugName =
   | "followsWithoutComparing"
   | "repointsAtRest"
   | "turnsWithMore"
+  | "trustsEveryLocalWrite"
+  | "skipsEmptyTransactions"
   | "cutsNothing"
   | "keepsLogsAfterPowerLoss"
   | "leavesGtidGaps"

@@ -8,6 +8,7 @@ import type { RaftTerm, MysqldAction, MysqldActionEvent, MysqldActionName } from
 import { containsGtidText, findLastBarrierTerm, subtractGtidText } from "../../agent/raft/core/logComparison";
 import { createSimulatedTransaction, type SimulatedTransaction } from "./gtids";
 import type { SimulatedMysqld } from "./mysqld";
+import { simulateClassifyAction, simulateCommitEmptyAction } from "./harmless";
 import { simulateRecoverDataAction } from "./powerLoss";
 import type { SeededRandom } from "./random";
 import { disableSemiSyncOrKill, simulateFollowAction } from "./follow";
@@ -41,6 +42,10 @@ export function simulateMysqldAction(
       return stopReceiver(host, term, verb.awaitedGtids);
     case "readReceived":
       return readReceived(host, term);
+    case "classify":
+      return simulateClassifyAction(host, term, verb.gtids);
+    case "commitEmpty":
+      return simulateCommitEmptyAction(host, term, verb.gtids);
     case "fence":
       return fence(host, term);
     case "closeAhead":
@@ -159,7 +164,8 @@ function* drain(host: SimulatedActionHost, term: RaftTerm): SimulatedActionSteps
   mysqld.isApplierRunning = true;
   if (bugs.has("drainSkipped")) return [{ type: "drained", term }];
   replicationHost.wakeApplier(mysqld.name);
-  yield () => mysqld.volume.relayLog.length === 0 && mysqld.waitingCommits === 0;
+  yield () => mysqld.hasApplierFailed || (mysqld.volume.relayLog.length === 0 && mysqld.waitingCommits === 0);
+  if (mysqld.hasApplierFailed) throw new SimulatedActionError("the applier stopped");
   yield random.between(0.2, 3);
   mysqld.isApplierRunning = false;
   return [{ type: "drained", term }];

@@ -47,6 +47,9 @@ export type SimulatedFaultKind =
   | "freezeLeader"
   | "cutAll"
   | "corruptPage"
+  | "flush"
+  | "flushAllAndCrash"
+  | "stopApplier"
   | MembershipFault;
 
 export interface SimulatedFault {
@@ -142,7 +145,16 @@ export function generateSimulatedFaults(
   return [...faults, ...later.flat(), ...stalls.flat()].sort((a, b) => a.startMs - b.startMs);
 }
 
-const DEGRADATION_KINDS = ["backlog", "backlogAndCrash", "freezeLeader", "cutAll", "corruptPage"] as const;
+const DEGRADATION_KINDS = [
+  "backlog",
+  "backlogAndCrash",
+  "freezeLeader",
+  "cutAll",
+  "corruptPage",
+  "flush",
+  "flushAllAndCrash",
+  "stopApplier",
+] as const;
 
 /**
  * By default, adds the fault to one schedule in twelve. It uses a separate generator, so that a seed's other faults stay
@@ -242,6 +254,14 @@ export function injectSimulatedFault(
       return clock.runAfter(1.5 * durationMs, () => network.heal());
     case "corruptPage":
       return member.isWitness ? undefined : member.setCorrupt(true);
+    case "flush":
+      return member.flush();
+    case "flushAllAndCrash":
+      for (const one of members) one.flush();
+      return clock.runAfter(durationMs / 4 - 50, () => leader?.killMysqld("SIGKILL"));
+    case "stopApplier":
+      member.mysqld.applierFailsUntil = clock.now + 4 * durationMs;
+      return;
     case "backlog":
       return member.startBacklog(4 * durationMs);
     case "backlogAndCrash": // Every member but the target lags, and then the primary's mysqld dies.
@@ -319,7 +339,7 @@ export function healSimulatedFaults(sim: ClusterSimulation): void {
   for (const member of sim.members) {
     member.actionsFailUntil = member.actionsHangUntil = member.slowDiskUntil = member.diskFullUntil = 0;
     member.stalledUntil = Math.min(member.stalledUntil, sim.clock.now);
-    member.mysqld.stoppedUntil = 0;
+    member.mysqld.stoppedUntil = member.mysqld.applierFailsUntil = 0;
     member.setCorrupt(false); // The table is dropped.
   }
 }

@@ -1,6 +1,8 @@
 /** Implements the `follow` action on the mysqld model. The other actions are in actions.ts. */
 import type { RaftTerm, MysqldAction } from "../../agent/raft/core";
 import { findErrantGtids } from "../../agent/raft/mysqld/gtidSets";
+import { subtractGtidText } from "../../agent/raft/core/logComparison";
+import { findSimulatedHarmlessGtids } from "./harmless";
 import { SimulatedReceiverThread } from "./replication";
 import {
   SimulatedActionError,
@@ -33,7 +35,8 @@ function* restartReplication(
   mysqld.receiver = undefined;
   yield random.between(0.3, 4);
   disableSemiSyncOrKill(host);
-  const errant = findErrantGtids(mysqld.received.text(), { ...verb, term });
+  const extra = findErrantGtids(mysqld.received.text(), { ...verb, term });
+  const errant = subtractGtidText(extra, findSimulatedHarmlessGtids(host, extra));
   if (errant !== "" && !bugs.has("followsWithoutComparing")) {
     mysqld.offline = true;
     mysqld.disconnectClients();

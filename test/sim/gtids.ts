@@ -11,14 +11,21 @@ export interface SimulatedTransaction {
   readonly sequenceNumber: number;
   /**
    * A "foreign" transaction has no durability guarantee. A client's transaction becomes foreign when mysqld
-   * stops waiting for acknowledgements.
+   * stops waiting for acknowledgements. A "flush" changes no data, so it also stands for the empty transaction
+   * with its GTID.
    */
-  kind: "client" | "barrier" | "nudge" | "marker" | "foreign";
+  kind: "client" | "barrier" | "nudge" | "marker" | "foreign" | "flush";
+  /** No replica can apply it, so only a clone gets past it. */
+  stopsAppliers?: boolean;
 }
+
+/** Whether elections must preserve the transaction, and every member must execute it in the same order. */
+export const isPartOfHistory = ({ kind }: SimulatedTransaction): boolean =>
+  kind !== "foreign" && kind !== "flush";
 
 /** Some client transactions stand for statements that change nothing, whose GTIDs InnoDB does not record. */
 export const isNoOpStatement = ({ kind, sequenceNumber }: SimulatedTransaction): boolean =>
-  kind === "client" && sequenceNumber % 4 === 0;
+  kind === "flush" || (kind === "client" && sequenceNumber % 4 === 0);
 
 export function createSimulatedTransaction(
   sourceUuid: string,

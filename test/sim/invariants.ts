@@ -5,7 +5,7 @@
 import { computeElectionQuorum } from "../../api/plan/quorum";
 import { getInstanceName } from "../../api/kinds/names";
 import type { RaftConfiguration, DurableRaftState, RaftMessage, RaftState } from "../../agent/raft/core";
-import { TransactionSet, type SimulatedTransaction } from "./gtids";
+import { isPartOfHistory, TransactionSet, type SimulatedTransaction } from "./gtids";
 import type { SimulationGroundTruth } from "./truth";
 
 export class InvariantViolation extends Error {}
@@ -157,8 +157,8 @@ export class InvariantChecker {
         candidate,
         abstain,
         lastTerm: received.highestNumber(clusterId),
-        // Foreign writes have no guarantee, and may be missing from the set on which the vote was based.
-        received: [...received.byGtid.values()].filter(({ kind }) => kind !== "foreign"),
+        // Local statements have no guarantee, and may be missing from the set on which the vote was based.
+        received: [...received.byGtid.values()].filter(isPartOfHistory),
       });
   }
 
@@ -368,7 +368,7 @@ export class InvariantChecker {
     if (this.truth.durable(leader).memberId !== win.memberId || source.volume.wasEmptied) return;
     const theirs = new Set(source.volume.binlog);
     for (const tx of mysqld.received.byGtid.values())
-      if (!win.received.hasTransaction(tx) && !theirs.has(tx))
+      if (tx.kind !== "flush" && !win.received.hasTransaction(tx) && !theirs.has(tx))
         this.fail("I9", `${member} follows ${leader} though it holds ${tx.gtid} that ${leader} lacks`);
   }
 
@@ -416,8 +416,7 @@ export class InvariantChecker {
   /** I10: the same transactions in another order can give different data. */
   private checkExecutionOrder(member: string, leader: string): void {
     // A write on a replica that is elected before it is noticed reaches the other members later.
-    const listOrdered = (name: string) =>
-      this.truth.mysqld(name).volume.binlog.filter(({ kind }) => kind !== "foreign");
+    const listOrdered = (name: string) => this.truth.mysqld(name).volume.binlog.filter(isPartOfHistory);
     const history = listOrdered(leader);
     const misplaced = listOrdered(member).find((tx, at) => tx !== history[at]);
     if (misplaced !== undefined) this.fail("I10", `${member} executed ${misplaced.gtid} out of order`);

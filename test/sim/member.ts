@@ -343,7 +343,8 @@ export class SimulatedMember {
   wakeApplier(): void {
     if (this.isApplying) return;
     this.isApplying = true;
-    this.sim.clock.runAfter(this.hasBacklog ? BACKLOG_POLL_MS : this.applyMs, () => {
+    const isStuck = this.hasBacklog || this.mysqld.hasApplierFailed;
+    this.sim.clock.runAfter(isStuck ? BACKLOG_POLL_MS : this.applyMs, () => {
       this.isApplying = false;
       const { mysqld } = this;
       if (!mysqld.isUp || !mysqld.isApplierRunning || mysqld.volume.relayLog.length === 0) return;
@@ -361,6 +362,12 @@ export class SimulatedMember {
 
   private get hasBacklog(): boolean {
     return this.applierBacklog.until > this.sim.clock.now;
+  }
+
+  /** Root runs a statement such as FLUSH STATUS, which gets a GTID even on a read-only server. */
+  flush(): void {
+    const { mysqld } = this;
+    if (mysqld.isUp && !mysqld.offline) this.sim.flushStatements.add(mysqld.write("flush"));
   }
 
   /** Suspends the agent and mysqld together, as the cgroup freezer does. The kernel keeps running. */
@@ -396,14 +403,15 @@ export class SimulatedMember {
     const { mysqld, agent } = this;
     if (agent === undefined || !mysqld.isUp || agent.mysqldPort.ownsMysqld) return;
     this.reportCorruption();
-    const serving = !mysqld.offline && mysqld.receiver !== undefined;
+    const isApplierStopped = mysqld.hasApplierFailed || undefined;
+    const serving = !mysqld.offline && mysqld.receiver !== undefined && !isApplierStopped;
     const { length } = mysqld.volume.relayLog;
     const lagMs = length > 0 && this.hasBacklog ? this.sim.clock.now - this.applierBacklog.from : length * 2;
     agent.post({
       type: "observed",
       received: mysqld.received.text(),
       executed: mysqld.executedText,
-      health: { serving, lagMs, address: this.name },
+      health: { serving, lagMs, address: this.name, isApplierStopped },
     });
   }
 

@@ -10,6 +10,7 @@ import type { ClusterSimulationOptions } from "./simulation";
 import { POWER_LOSS_MUTANTS } from "./mutants.powerLoss";
 import { SWITCHOVER_MUTANTS } from "./mutants.switchover";
 import * as availability from "./scenarios.availability";
+import * as repair from "./scenarios.repair";
 import * as membership from "./mutants.membership";
 import * as membershipScenarios from "./scenarios.membership";
 import * as scenarios from "./scenarios";
@@ -226,6 +227,21 @@ export const RAFT_MUTANTS: readonly RaftMutant[] = [
     expectedViolation: "I6",
     scenario: membershipScenarios.reelectionWithStaleReceiverScenario,
     options: { core: membership.forgetRemovedOnElectionMutant },
+  },
+  buildMutant("trustsEveryLocalWrite", "I9", repair.writeAmongFlushesScenario),
+  buildMutant("skipsEmptyTransactions", "I10", repair.flushedReplicasScenario),
+  {
+    name: "clonesDrainingLeader",
+    expectedViolation: "availability: the only copy that can open is replaced",
+    scenario: (options) => repair.stoppedAppliersAndRestartsScenario({ ...options, lossy: { waitMs: 0 } }),
+    options: {
+      core: core((state, event) => [
+        state,
+        event.type === "message" && event.message.type === "heartbeat"
+          ? { ...event, message: { ...event.message, receivable: true } }
+          : event,
+      ]),
+    },
   },
   buildMutant("setAcksIgnored", "I5"),
   buildMutant("finiteTimeout", "I5: semi-sync times out and the client gets OK"),

@@ -91,6 +91,10 @@ export class SimulatedMysqld {
   semisync = false;
   requiredAcks = 0;
   isApplierRunning = false;
+  /** The last attempt to apply a transaction failed. The agent's restarts of the applier are implied. */
+  hasApplierFailed = false;
+  /** Until this true time, every attempt to apply a transaction fails. */
+  applierFailsUntil = 0;
   receiver: ReplicaReceiverThread | undefined;
   /** The supervisor has suspended the process until the lease is renewed. */
   isSuspended = false;
@@ -152,7 +156,7 @@ export class SimulatedMysqld {
     this.incarnation++;
     this.isUp = true;
     this.superReadOnly = this.readOnly = this.offline = true;
-    this.semisync = this.isApplierRunning = false;
+    this.semisync = this.isApplierRunning = this.hasApplierFailed = false;
     this.requiredAcks = 0;
     this.stoppedUntil = 0;
     this.receiver = undefined;
@@ -299,7 +303,12 @@ export class SimulatedMysqld {
 
   /** Applies up to `limit` transactions from the relay log. */
   apply(limit: number): void {
-    for (const tx of this.volume.relayLog.splice(0, limit)) this.append(tx);
+    const { relayLog } = this.volume;
+    const failsAt = relayLog
+      .slice(0, limit)
+      .findIndex(({ stopsAppliers }) => stopsAppliers === true || this.applierFailsUntil > this.hooks.now());
+    this.hasApplierFailed = failsAt >= 0;
+    for (const tx of relayLog.splice(0, this.hasApplierFailed ? failsAt : limit)) this.append(tx);
   }
 
   /**

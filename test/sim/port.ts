@@ -48,6 +48,7 @@ const CANCELLED_BY_FENCE: ReadonlySet<MysqldActionName> = new Set([
   "open",
   "quiesce",
   "mark",
+  "commitEmpty",
   "setAcks",
   "exclude",
   "admit",

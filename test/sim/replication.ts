@@ -3,7 +3,7 @@
  * receiver's acknowledgements may still be in transit. After reconnecting, a replica never repeats an
  * acknowledgement (mysql.md, Lost acknowledgements).
  */
-import type { SimulatedTransaction } from "./gtids";
+import type { SimulatedTransaction, TransactionSet } from "./gtids";
 import type { BinlogDumpThread, SimulatedMysqld, ReplicaReceiverThread } from "./mysqld";
 import type { SimulatedClock } from "./clock";
 import type { SimulatedNetwork } from "./network";
@@ -13,6 +13,8 @@ export interface SimulatedReplicationHost {
   readonly clock: SimulatedClock;
   readonly network: SimulatedNetwork;
   readonly random: SeededRandom;
+  /** Every statement without a data change that root has run on any member. */
+  readonly flushStatements: TransactionSet;
   findMysqld(member: string): SimulatedMysqld | undefined;
   /** Returns the member ID of the instance's current volume. */
   getMemberId(instance: string): string;

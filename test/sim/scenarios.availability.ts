@@ -26,17 +26,22 @@ export function simulateDefaultCluster(options: Options) {
   return cluster;
 }
 
-function requireWithin(sim: ClusterSimulation, limitMs: number, what: string, isMet: () => boolean): void {
+export function requireWithin(
+  sim: ClusterSimulation,
+  limitMs: number,
+  what: string,
+  isMet: () => boolean,
+): void {
   if (!sim.tryRunUntil(limitMs, isMet))
     throw new Error(`availability: not within ${limitMs} ms: ${what} (${sim.describe()})`);
 }
 
-function requireNoClone(sim: ClusterSimulation): void {
+export function requireNoClone(sim: ClusterSimulation): void {
   const clone = sim.events.find(({ event }) => event.type === "Cloned");
   if (clone !== undefined) throw new Error(`availability: ${clone.member} was cloned`);
 }
 
-function isolate(sim: ClusterSimulation, { name }: SimulatedMember): void {
+export function isolate(sim: ClusterSimulation, { name }: SimulatedMember): void {
   for (const other of sim.memberNames) sim.network.cutOff([name, other]);
 }
 
@@ -211,5 +216,57 @@ export const crashWithMissingVoterScenario: SimulationScenario = (options) => {
   const { term } = leader.durable;
   leader.killMysqld("scenario");
   requireWithin(sim, 7_000, "a primary opens", () => sim.checker.newestWritableTerm.term > term);
+  healAndSettleSimulation(sim);
+};
+
+/** Stalls for 1.8 s of every 2 s. */
+function stallRepeatedly(sim: ClusterSimulation, totalMs: number, stall: (ms: number) => void): void {
+  for (let at = 0; at < totalMs; at += 2_000) sim.clock.runAfter(at, () => stall(1_800));
+}
+
+const countStallHandOvers = ({ events }: ClusterSimulation): number =>
+  events.filter(({ event }) => event.type === "RepeatedStalls").length;
+
+function requireHandOvers(sim: ClusterSimulation, expected: number): void {
+  const count = countStallHandOvers(sim);
+  if (count !== expected) throw new Error(`availability: the role was handed over ${count} times`);
+}
+
+export const repeatedFreezesScenario: SimulationScenario = (options) => {
+  const { sim, leader } = simulateDefaultCluster(options);
+  const end = sim.clock.now + 40_000;
+  stallRepeatedly(sim, 40_000, (ms) => leader.freeze(ms));
+  requireWithin(sim, 20_000, "another member opens", hasLeaderOtherThan(sim, leader));
+  sim.runTo(end);
+  requireHandOvers(sim, 1);
+  if (sim.checker.newestWritableTerm.member === leader.name)
+    throw new Error("availability: the stalling member is the primary again");
+  healAndSettleSimulation(sim);
+};
+
+export const occasionalFreezesScenario: SimulationScenario = (options) => {
+  const { sim, leader } = simulateDefaultCluster(options);
+  for (let count = 0; count < 8; count++) {
+    leader.freeze(2_000);
+    sim.run(10_000);
+  }
+  requireHandOvers(sim, 0);
+  healAndSettleSimulation(sim);
+};
+
+export const equallyStarvedScenario: SimulationScenario = (options) => {
+  const { sim } = simulateDefaultCluster(options);
+  stallRepeatedly(sim, 60_000, (ms) => sim.members.forEach((member) => member.freeze(ms)));
+  sim.run(60_000);
+  requireHandOvers(sim, 0);
+  healAndSettleSimulation(sim);
+};
+
+/** Whichever member is the primary stalls, as it does if the clients' load is the cause. */
+export const stallsFollowTheRoleScenario: SimulationScenario = (options) => {
+  const { sim } = simulateDefaultCluster(options);
+  stallRepeatedly(sim, 90_000, (ms) => sim.member(sim.checker.newestWritableTerm.member).freeze(ms));
+  sim.run(90_000);
+  requireHandOvers(sim, 1);
   healAndSettleSimulation(sim);
 };

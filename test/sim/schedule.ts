@@ -162,7 +162,7 @@ export function settleSimulation(sim: ClusterSimulation): number {
       dataMembers(sim).every(
         ({ mysqld }) =>
           mysqld.waitingCommits === 0 &&
-          mysqld.received.size === leader.mysqld.received.size &&
+          mysqld.received.text() === leader.mysqld.received.text() &&
           mysqld.volume.relayLog.length === 0,
       )
     );

@@ -23,7 +23,7 @@ import { SimulatedClock } from "./clock";
 import { InvariantChecker, describeRaftPhase } from "./invariants";
 import { SimulatedMember } from "./member";
 import type { SimulatedMysqld } from "./mysqld";
-import { eventReportsDiscarded, type SimulatedTransaction } from "./gtids";
+import { eventReportsDiscarded, TransactionSet, type SimulatedTransaction } from "./gtids";
 import { SimulatedNetwork } from "./network";
 import { SeededRandom } from "./random";
 import type { SimulatedReplicationHost } from "./replication";
@@ -86,6 +86,7 @@ export class ClusterSimulation implements SimulatedReplicationHost {
    * Transactions without a durability guarantee: errant writes, and commits on a primary that lost semi-sync.
    */
   readonly nonDurableTransactions: SimulatedTransaction[] = [];
+  readonly flushStatements = new TransactionSet();
   /**
    * Lets a scenario set a message's delay in milliseconds. Infinity drops it, and undefined defers to the
    * network.

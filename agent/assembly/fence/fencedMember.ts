@@ -48,6 +48,7 @@ export function createFencedAgentApi({
     recover: async () => refused,
     restore: async () => refused,
     handleSiteCommand: async () => refused,
+    rebuild: () => refused,
     verify: () => refused,
     testDisk: () => undefined,
     checksum: async () => refused,

@@ -39,10 +39,11 @@ export type MysqldActionEvent =
   | { readonly type: "opened"; readonly term: RaftTerm }
   /** The gate is closed and no commit is waiting. */
   | { readonly type: "quiesced"; readonly term: RaftTerm; readonly executed: GtidText }
-  /** The receiver is connected to the leader of `term`. */
-  | { readonly type: "followed"; readonly term: RaftTerm }
+  /** The receiver is connected to the leader of `term`. An empty member has begun to replay `replayedGtids`. */
+  | { readonly type: "followed"; readonly term: RaftTerm; readonly replayedGtids?: GtidText }
   /**
-   * The member did not follow, because it has GTIDs outside the leader's electedSet. mysqld is offline (I9).
+   * The member did not follow, because it has GTIDs outside the leader's electedSet that are not harmless.
+   * mysqld is offline (I9).
    */
   | { readonly type: "diverged"; readonly term: RaftTerm; readonly errant: GtidText }
   /**
@@ -100,6 +101,14 @@ export type MysqldActionEvent =
     }
   /** The data cannot be shown to be sound. `reason` is a message for users. */
   | { readonly type: "dataUnrecoverable"; readonly term: RaftTerm; readonly reason: string }
+  /** `harmless` is the part of `gtids` that changed no data. */
+  | {
+      readonly type: "classified";
+      readonly term: RaftTerm;
+      readonly gtids: GtidText;
+      readonly harmless: GtidText;
+    }
+  | { readonly type: "emptyCommitted"; readonly term: RaftTerm; readonly gtids: GtidText }
   /** The marker is committed. */
   | { readonly type: "marked"; readonly term: RaftTerm; readonly marker: GtidText; readonly to: MemberId }
   /** Commits now wait for k acknowledgements. If k is 0, semi-sync is disabled. */
@@ -222,6 +231,10 @@ export type MysqldAction =
   /** The transactions in `awaitedGtids`, which may be in transit, get a short time to arrive first. */
   | { readonly name: "stopReceiver"; readonly awaitedGtids?: GtidText }
   | { readonly name: "readReceived" }
+  /** Reads these transactions from the member's binary log to find those that changed no data. */
+  | { readonly name: "classify"; readonly gtids: GtidText }
+  /** On an open leader: commits an empty transaction for each GTID in this list, which has no ranges. */
+  | { readonly name: "commitEmpty"; readonly gtids: GtidText }
   /**
    * Sets offline_mode and kills the remaining connections, or kills mysqld with SIGKILL if that takes too
    * long. Then sets super_read_only. Semi-sync is disabled later, by `follow`.
@@ -249,6 +262,7 @@ export type MysqldAction =
    * Points the receiver to the leader.
    * - `replaysAllHistory`: an empty member replays all history, however long. Otherwise the result may be
    *   `purged`.
+   * - `neverReplays`: for an empty member, the result is always `purged`.
    * - `waitsForRerouting`: others can acknowledge meanwhile, so the previous primary first rejects its late
    *   clients.
    * - `repointTarget`: the receiver points to this member instead, once it has executed all local
@@ -259,6 +273,7 @@ export type MysqldAction =
       readonly name: "follow";
       readonly acknowledge: boolean;
       readonly replaysAllHistory?: true;
+      readonly neverReplays?: true;
       readonly waitsForRerouting?: true;
       readonly repointTarget?: MemberId;
       readonly isConnected?: true;
@@ -384,6 +399,7 @@ export type RaftAnnouncement =
     }
   /** A switchover was accepted, but was no longer possible when it was due to start. */
   | { readonly type: "SwitchoverDropped"; readonly reason: string }
+  | { readonly type: "RepeatedStalls"; readonly successor: MemberId }
   /** `blocker` describes what the writes are waiting for. */
   | { readonly type: "WritesBlocked"; readonly blocker: string }
   | { readonly type: "VerbFailed"; readonly verb: MysqldActionName; readonly reason: string };

@@ -30,6 +30,8 @@ export interface RaftIntent {
   readonly stopped?: boolean;
   /** A diverged replica is cloned from another member automatically. */
   readonly rebuildDiverged?: boolean;
+  /** This member's instance is being rebuilt, so an empty volume must be cloned. */
+  readonly isRebuilding?: boolean;
   /** The cluster may be bootstrapped only from the data of its backup. */
   readonly restored?: boolean;
   /** Commits should be stored in two zones. If absent, any voting replica may acknowledge them. */

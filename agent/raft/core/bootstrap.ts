@@ -57,6 +57,7 @@ export function onIntentReceived(
     since,
     ...(stopped === true && { stopped }),
     ...(rebuildDiverged === true && { rebuildDiverged }),
+    ...(event.isRebuilding === true && { isRebuilding: true }),
     ...(restored === true && { restored }),
     ...(zones && { zones }),
     ...(lossy && { lossy }),

@@ -14,6 +14,7 @@ import {
   announceEvent,
   startMysqldAction,
 } from "./state";
+import { withHarmless } from "./harmless";
 import { buildMarkerGtidRange } from "./logComparison";
 import { NO_UNACKNOWLEDGED_TAIL } from "./startWithTail";
 import type {
@@ -40,13 +41,20 @@ const BACKOFF_RESET_MS = 60_000;
 export const NEEDS_CLONE = { abstain: true, cloning: true, recoverable: undefined } as const;
 
 /** Extracts what a follower needs in order to compare its data with the leader's. */
-export const getElectedLeaderInfo = (heartbeat: HeartbeatMessage): ElectedLeaderInfo => ({
+export const getElectedLeaderInfo = (state: RaftState, heartbeat: HeartbeatMessage): ElectedLeaderInfo => ({
   leader: heartbeat.from,
-  electedSet: heartbeat.electedSet,
+  electedSet: withHarmless(state, heartbeat.electedSet),
   leaderUuid: heartbeat.serverUuid,
   clusterId: heartbeat.clusterId,
   markers: buildMarkerGtidRange(heartbeat.clusterId, heartbeat.term),
 });
+
+/**
+ * No data is given up for a leader that is still applying its relay log. Its applier may fail, and this member
+ * may then have the only copy that can open.
+ */
+export const canStartClone = ({ role }: RaftState): boolean =>
+  role.role === "follower" && role.lastHeartbeat?.receivable === true;
 
 /**
  * The flags are persisted and the receiver is stopped before the data is removed, because the transactions
@@ -54,7 +62,8 @@ export const getElectedLeaderInfo = (heartbeat: HeartbeatMessage): ElectedLeader
  * for those, and `onTransactionsDiscarded` reports them.
  */
 export function startClone(state: RaftState, options: { readonly onlyIfSaved?: true } = {}): RaftStepResult {
-  if (state.role.role !== "follower" || state.role.lastHeartbeat === undefined) return withoutActions(state);
+  if (state.role.role !== "follower" || state.role.lastHeartbeat === undefined || !canStartClone(state))
+    return withoutActions(state);
   const { lastHeartbeat } = state.role;
   const donor = lastHeartbeat.donor === state.durable.memberId ? lastHeartbeat.from : lastHeartbeat.donor;
   const role: FollowerRole = {
@@ -73,7 +82,7 @@ export function startClone(state: RaftState, options: { readonly onlyIfSaved?: t
       // A leader that cannot open yet may be waiting for this clone.
       startMysqldAction(current, {
         name: "clone",
-        ...getElectedLeaderInfo(lastHeartbeat),
+        ...getElectedLeaderInfo(state, lastHeartbeat),
         donor,
         ...options,
         ...(lastHeartbeat.open ? {} : { urgent: true }),
@@ -165,7 +174,10 @@ export function onTransactionsDiscarded(
  * A member that again has everything it acknowledged stops abstaining immediately, because its leader may
  * have failed in the meantime.
  */
-export function onCloneFinished(state: RaftState, result: Extract<RaftEvent, { type: "cloned" }>): RaftStepResult {
+export function onCloneFinished(
+  state: RaftState,
+  result: Extract<RaftEvent, { type: "cloned" }>,
+): RaftStepResult {
   if (state.mysqld !== "cloning") return withoutActions(state);
   const abstain = !result.hasAllReceived || state.beforeClone?.abstain !== false;
   const named = state.role.role === "follower" ? state.role.lastHeartbeat?.donor : undefined;
@@ -189,11 +201,15 @@ export function onCloneFinished(state: RaftState, result: Extract<RaftEvent, { t
   );
 }
 
-/** An administrator or a policy has requested that the member's data be replaced. */
-export function onRebuildRequested(state: RaftState): RaftStepResult {
+/** Returns why the member cannot be cloned now, as text that follows its name. */
+export function findRebuildBlocker(state: RaftState): string | undefined {
+  if (state.dataless) return "is a witness and has no data";
+  if (state.role.role === "leader") return "is the primary";
   // The clone must not overlap a start, a rewind or another clone.
-  const idle = state.mysqld === "running" || state.mysqld === "down";
-  if (state.dataless || state.role.role !== "follower" || state.role.lastHeartbeat === undefined || !idle)
-    return withoutActions(state);
-  return startClone(state);
+  if (state.mysqld !== "running" && state.mysqld !== "down") return `is ${state.mysqld}`;
+  return canStartClone(state) ? undefined : "is waiting for a primary that has applied its relay log";
 }
+
+/** An administrator or a policy has requested that the member's data be replaced. */
+export const onRebuildRequested = (state: RaftState): RaftStepResult =>
+  findRebuildBlocker(state) === undefined ? startClone(state) : withoutActions(state);

@@ -9,11 +9,17 @@ import { MAX_TIMEOUT_MULTIPLIER } from "./votePromise";
 
 /**
  * Returns when a member that first wanted to stand at `since` may do so. By then every intact voter has stood,
- * even one whose timeout late heartbeats have lengthened.
+ * even one whose timeout late heartbeats have lengthened. A leader that yielded its role because it stalled
+ * repeatedly waits in the same way.
  */
-export function getLastResortDeadline({ isCorrupt, durable, tuning }: RaftState, since: number): number {
+export function getLastResortDeadline(
+  { isCorrupt, hasYielded, durable, tuning }: RaftState,
+  since: number,
+): number {
   const hasRivals = durable.config !== undefined && listDataVoters(durable.config).length > 1;
-  return isCorrupt === true && hasRivals ? since + MAX_TIMEOUT_MULTIPLIER * tuning.electionMaxMs : since;
+  return (isCorrupt === true || hasYielded === true) && hasRivals
+    ? since + MAX_TIMEOUT_MULTIPLIER * tuning.electionMaxMs
+    : since;
 }
 
 /** Omits the corrupt members, unless there are no others. */

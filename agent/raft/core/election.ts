@@ -193,7 +193,7 @@ function countVotes(state: RaftState, input: RaftStepInput): RaftStepResult {
  */
 export function onTimeoutNow(
   state: RaftState,
-  { term, cause, from, votedIf }: TimeoutNowMessage,
+  { term, cause, from, votedIf, isYielding }: TimeoutNowMessage,
   input: RaftStepInput,
 ): RaftStepResult {
   if (term !== state.durable.term || !canBeCandidate(state) || state.role.role !== "follower")
@@ -202,7 +202,11 @@ export function onTimeoutNow(
   const repointedVoters = state.role.lastHeartbeat?.turn?.members ?? [];
   const transferVote =
     votedIf === undefined ? undefined : { voter: from, requiredGtids: votedIf, repointedVoters };
-  return becomeCandidate(state, { transferTerm: term, cause, transferVote }, input);
+  return becomeCandidate(
+    { ...state, hasLeaderYielded: isYielding },
+    { transferTerm: term, cause, transferVote },
+    input,
+  );
 }
 
 /**

@@ -1,5 +1,7 @@
 /** The follower's side of a heartbeat. */
 import { computeRemovedVoters } from "./stopAcknowledging";
+import { findUnannouncedHarmless, learnHarmless } from "./harmless";
+import { reportStalledMs } from "./repeatedStalls";
 import { canOpenInsteadOfLeader } from "./laggingLeader";
 import { scheduleLeaderProbe } from "./leaderStall";
 import { isNewerConfig, containsGtidText } from "./logComparison";
@@ -42,7 +44,7 @@ export function onHeartbeat(
   return chainSteps(
     enterHeartbeatTerm(state, heartbeat, input),
     (current) => persistState(current, getDurableChanges(current, heartbeat)),
-    (current) => recordHeartbeat(current, heartbeat, input),
+    (current) => recordHeartbeat(learnHarmless(current, heartbeat.harmless), heartbeat, input),
     (current) => withoutActions(scheduleLeaderProbe(current, input)),
     // This runs before the reply, so that both changes are persisted in one write.
     (current) => reconcileFollowerMysqld(current, input),
@@ -108,6 +110,8 @@ function recordHeartbeat(
     pendingVote: undefined,
     electionCause: undefined,
     leaderlessSince: undefined,
+    hasYielded: undefined,
+    hasLeaderYielded: latest.isYielding,
     promotionFailures: heartbeat.open ? undefined : state.promotionFailures,
     preVotes: [],
   };
@@ -161,6 +165,8 @@ function buildReply(state: RaftState, heartbeat: HeartbeatMessage) {
     canVote: canVote(state),
     canOpen: canOpenInsteadOfLeader(state, heartbeat) || undefined,
     isCorrupt: state.isCorrupt,
+    harmless: findUnannouncedHarmless(state, heartbeat.harmless),
+    stalledMs: reportStalledMs(state),
   });
 }
 

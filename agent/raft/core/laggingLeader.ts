@@ -5,6 +5,7 @@
  */
 import { computeElectionQuorum } from "../../../api/plan/quorum";
 import { isMemberResponsive } from "./eligibleMembers";
+import { withoutHarmless } from "./harmless";
 import { containsGtidText } from "./logComparison";
 import { listOtherVoters, listVoters } from "./state";
 import type { HeartbeatMessage, LeaderRole, MemberId, RaftState } from "./types";
@@ -29,7 +30,10 @@ export function canOpenInsteadOfLeader(
 ): boolean {
   if (receivable || !canBeCandidate(state) || state.promotionFailures !== undefined) return false;
   if (state.isCorrupt === true) return false;
-  return containsGtidText(state.executed, electedSet) && containsGtidText(electedSet, state.received);
+  return (
+    containsGtidText(state.executed, withoutHarmless(state, electedSet)) &&
+    containsGtidText(electedSet, withoutHarmless(state, state.received))
+  );
 }
 
 function isDrainSlow({ executed, health }: RaftState, role: LeaderRole, now: number): boolean {
@@ -48,7 +52,7 @@ export function findFasterSuccessor(state: RaftState, now: number): MemberId | u
   const supporters = listOtherVoters(state)
     .flatMap((id) => role.peers[id] ?? [])
     .filter(({ id, canVote, abstain }) => canVote && !abstain && isMemberResponsive(state, id, now))
-    .filter(({ received }) => containsGtidText(role.electedSet, received));
+    .filter(({ received }) => containsGtidText(role.electedSet, withoutHarmless(state, received)));
   if (supporters.length + 1 < computeElectionQuorum(listVoters(state).length)) return undefined;
   return supporters.find(({ canOpen, configTerm }) => canOpen === true && configTerm === durable.term)?.id;
 }

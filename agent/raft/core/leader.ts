@@ -3,6 +3,7 @@ import { getInstanceName } from "../../../api/kinds/names";
 import { reconcileMembership } from "./membership";
 import { computeRequiredAcks } from "./eligibleMembers";
 import { advancePromotion } from "./promotion";
+import { learnHarmless } from "./harmless";
 import { findFasterSuccessor } from "./laggingLeader";
 import { computePromisedLease, getResumeDeadline } from "./votePromise";
 import { isSoleVoter, sendHeartbeats, computeStepDownDeadline, renewLease } from "./sendHeartbeats";
@@ -22,6 +23,7 @@ import {
   finishSwitchoverIfCaughtUp,
   advanceSwitchoverPreparation,
   stepDownAndTransferLeadership,
+  yieldIfStallingRepeatedly,
 } from "./transfer";
 import type {
   RaftAction,
@@ -77,6 +79,7 @@ export function becomeLeader(
     abandonedAdditions: 0,
     reason: ELECTION_REASONS[cause],
     cause,
+    mayShareStalls: state.hasLeaderYielded,
   };
   const stamped = config === undefined ? undefined : { ...config, term, k: computeRequiredAcks(config) };
   return chainSteps(
@@ -101,6 +104,9 @@ export function becomeLeader(
         preVotes: [],
         pendingVote: undefined,
         leaderlessSince: undefined,
+        stalls: undefined,
+        hasYielded: undefined,
+        hasLeaderYielded: undefined,
       },
       [],
     ],
@@ -127,7 +133,7 @@ export function onHeartbeatReply(
   // A later reply has already arrived.
   if (reply.round < (role.peers[reply.from]?.round ?? 0)) return withoutActions(state);
   const peers = { ...role.peers, [reply.from]: buildPeerProgress(role, reply, state.tuning) };
-  const updated: RaftState = { ...state, role: { ...role, peers } };
+  const updated = learnHarmless({ ...state, role: { ...role, peers } }, reply.harmless);
   // A non-voter may be replying to a heartbeat that was addressed to its instance's previous volume.
   const next = listVoters(state).includes(reply.from)
     ? updated
@@ -140,6 +146,7 @@ export function onHeartbeatReply(
     (current) => advanceSwitchoverPreparation(current, input),
     (current) => finishSwitchoverIfCaughtUp(current, input),
     (current) => transferIfLagging(current, input),
+    (current) => yieldIfStallingRepeatedly(current, input),
   );
 }
 
@@ -170,6 +177,7 @@ function buildPeerProgress(leader: LeaderRole, reply: HeartbeatReply, tuning: El
     health: reply.health,
     canOpen: reply.canOpen,
     isCorrupt: reply.isCorrupt,
+    stalledMs: reply.stalledMs,
     configTerm: reply.configTerm,
     configVersion: reply.configVersion,
     acknowledging: reply.acknowledging,

@@ -88,14 +88,14 @@ export function containsGtidText(a: GtidText, b: GtidText): boolean {
 }
 
 export function subtractGtidText(a: GtidText, b: GtidText): GtidText {
+  if (a === "" || a === b) return "";
   return b === "" ? a : formatGtidSet(subtractGtidSet(parseGtidSet(a), parseGtidSet(b)));
 }
 
-/** Checks whether `a` contains all GTIDs in `b` that originate from the given server. */
-export function containsGtidsFromServer(a: GtidText, b: GtidText, serverUuid: string): boolean {
+/** Returns the GTIDs that originate from the given server. */
+export function selectGtidsFromServer(gtids: GtidText, serverUuid: string): GtidText {
   const server = serverUuid.toLowerCase();
-  const own = filterGtidSet(parseGtidSet(b), (uuid) => uuid === server);
-  return own.size === 0 || containsGtidSet(parseGtidSet(a), own);
+  return formatGtidSet(filterGtidSet(parseGtidSet(gtids), (uuid) => uuid === server));
 }
 
 export function unionGtidText(a: GtidText, b: GtidText): GtidText {

@@ -25,7 +25,7 @@ export function recoverOrClone(state: RaftState, heard: HeartbeatMessage): RaftS
   if (state.durable.recoverable !== true) return resumeClone(state);
   // Until the leader has drained, part of its history is only in its relay log.
   if (!heard.receivable) return withoutActions(state);
-  const action = startMysqldAction(state, { name: "recoverData", ...getElectedLeaderInfo(heard) });
+  const action = startMysqldAction(state, { name: "recoverData", ...getElectedLeaderInfo(state, heard) });
   return startExclusiveMysqldAction(state, "recovering", action);
 }
 

@@ -38,14 +38,8 @@ export function findQuorumRecoveryBlocker(
 ): { readonly reason: string; readonly code?: RecoveryRejectionCode } | undefined {
   const { durable, role, mysqld } = state;
   const name = getInstanceName(durable.memberId);
-  if (state.dataless) return { reason: `${name} is a witness and has no data` };
-  if (durable.clusterId === "" || durable.config === undefined)
-    return { reason: `${name} has not joined a cluster yet` };
-  if (durable.recoverable === true)
-    return { reason: `${name} lost power, and its data cannot be verified without a primary` };
-  if (durable.cloning) return { reason: `${name} has no usable data because its clone is incomplete` };
-  if (durable.errantGtids !== "")
-    return { reason: `${name} has diverged; choose another instance, or rebuild this one` };
+  const dataProblem = findDataProblem(state);
+  if (dataProblem !== undefined) return { reason: `${name} ${dataProblem}` };
   if (mysqld === "starting" || mysqld === "rewinding")
     return { code: "MysqldStarting", reason: `mysqld on ${name} does not run (${mysqld})` };
   if (mysqld !== "running") return { reason: `mysqld is not running on ${name} (it is ${mysqld})` };
@@ -54,6 +48,17 @@ export function findQuorumRecoveryBlocker(
   const knowsLeader = role.role === "follower" && role.leader !== undefined;
   return knowsLeader && mayLeaderBeAlive(state, 0, { now, random: 0 })
     ? { code: "HasQuorum", reason: `${name} is in contact with a primary, ${conclusion}` }
+    : undefined;
+}
+
+function findDataProblem({ dataless, durable, health }: RaftState): string | undefined {
+  if (dataless) return "is a witness and has no data";
+  if (durable.clusterId === "" || durable.config === undefined) return "has not joined a cluster yet";
+  if (durable.recoverable === true) return "lost power, and its data cannot be verified without a primary";
+  if (durable.cloning) return "has no usable data because its clone is incomplete";
+  if (durable.errantGtids !== "") return "has diverged; choose another instance, or rebuild this one";
+  return health.isApplierStopped === true
+    ? "cannot apply its relay log; choose another instance, or restore a backup"
     : undefined;
 }
 
@@ -108,6 +113,8 @@ const withoutPeers = (state: RaftState): RaftState => ({
   preVotes: [],
   nonVoters: [],
   hellos: {},
+  harmless: undefined,
+  classified: undefined,
 });
 
 /**

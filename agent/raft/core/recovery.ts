@@ -4,15 +4,9 @@
  * decides what mysqld does next. It is called whenever one of its inputs changes, and does nothing if no step
  * is due.
  */
-import { startClone, getElectedLeaderInfo, NEEDS_CLONE } from "./cloning";
+import { canStartClone, startClone, getElectedLeaderInfo, NEEDS_CLONE } from "./cloning";
 import { recoverOrClone } from "./powerLoss";
-import {
-  containsGtidsFromServer,
-  containsGtidText,
-  isExplainedByCrash,
-  findLastBarrierTerm,
-  unionGtidText,
-} from "./logComparison";
+import { containsGtidText, isExplainedByCrash, findLastBarrierTerm, unionGtidText } from "./logComparison";
 import {
   startExclusiveMysqldAction,
   chainSteps,
@@ -165,15 +159,16 @@ function follow(state: RaftState, role: FollowerRole, heard: HeartbeatMessage): 
 }
 
 const buildFollowAction = (
-  { durable, replaysAllHistory }: RaftState,
+  state: RaftState,
   { acknowledge = false, repointTarget, isConnected }: FollowerRole,
   heard: HeartbeatMessage,
 ): MysqldAction => ({
   name: "follow",
-  ...getElectedLeaderInfo(heard),
+  ...getElectedLeaderInfo(state, heard),
   acknowledge,
-  ...(replaysAllHistory === true ? { replaysAllHistory: true } : {}),
-  ...(durable.mayHaveTail && listDataVoters(heard.config).length - 2 >= heard.config.k
+  ...(state.replaysAllHistory === true ? { replaysAllHistory: true } : {}),
+  ...(state.intent?.isRebuilding === true ? { neverReplays: true } : {}),
+  ...(state.durable.mayHaveTail && listDataVoters(heard.config).length - 2 >= heard.config.k
     ? { waitsForRerouting: true }
     : {}),
   ...(repointTarget === undefined ? {} : { repointTarget }),
@@ -280,8 +275,7 @@ export function onFollowSucceeded(state: RaftState): RaftStepResult {
 export function onReceiverLost(state: RaftState, purged: boolean, input: RaftStepInput): RaftStepResult {
   if (state.role.role !== "follower" || state.role.followStatus === "no" || state.mysqld !== "running")
     return withoutActions(state);
-  if (purged) return startClone(state);
-  return onFollowerActionFailed(state, "follow", input);
+  return purged && canStartClone(state) ? startClone(state) : onFollowerActionFailed(state, "follow", input);
 }
 
 export function onDivergenceDetected(state: RaftState, errant: string, input: RaftStepInput): RaftStepResult {
@@ -300,7 +294,8 @@ export function onDivergenceDetected(state: RaftState, errant: string, input: Ra
     durable: { ...durable, receivedTerm: getReceivedTermBeforeFollow(state) },
     acknowledging: false,
   };
-  return isExplainedByCrash(durable, errant) ? startClone(next) : quarantine(next, errant, input);
+  if (!isExplainedByCrash(durable, errant)) return quarantine(next, errant, input);
+  return canStartClone(next) ? startClone(next) : onFollowerActionFailed(next, "follow", input);
 }
 
 /** Returns `receivedTerm` as it was before a `follow` that received nothing. */
@@ -308,20 +303,6 @@ const getReceivedTermBeforeFollow = ({ role, durable }: RaftState): RaftTerm =>
   role.role === "follower" && role.followStatus === "requested"
     ? (role.previousReceivedTerm ?? durable.receivedTerm)
     : durable.receivedTerm;
-
-/**
- * Detects that someone wrote to this replica: it has GTIDs from its own server that the leader was not
- * elected with and cannot have written since. Following again runs the full comparison and closes the member
- * (I9). Otherwise only the next failover would notice, and clients would read the wrong data until then.
- */
-export function detectLocalWrites(state: RaftState): RaftState {
-  const { role, received, serverUuid } = state;
-  if (role.role !== "follower" || role.followStatus !== "done" || role.lastHeartbeat === undefined)
-    return state;
-  return containsGtidsFromServer(role.lastHeartbeat.electedSet, received, serverUuid)
-    ? state
-    : { ...state, role: { ...role, followStatus: "no" } };
-}
 
 /**
  * I9: the member serves no clients until a policy or an administrator rebuilds it. It cannot become leader
@@ -341,7 +322,10 @@ export function onRewindFinished(
   input: RaftStepInput,
 ): RaftStepResult {
   if (state.mysqld !== "rewinding") return withoutActions(state);
-  if (result === "impossible") return startClone({ ...state, mysqld: "down" });
+  if (result === "impossible")
+    return canStartClone(state)
+      ? startClone({ ...state, mysqld: "down" })
+      : onFollowerActionFailed(state, "rewind", input);
   const running: RaftState = { ...state, mysqld: "running", acknowledging: false };
   // The storage engine has committed unacknowledged transactions. The member's own are explained only by an
   // earlier start with the tail (mysql.md, Rewinding). Those it applied from others are judged as on any

@@ -2,6 +2,8 @@
 import { getInstanceName } from "../../../api/kinds/names";
 import { computeElectionQuorum } from "../../../api/plan/quorum";
 import { isMemberResponsive } from "./eligibleMembers";
+import { withHarmless } from "./harmless";
+import { recordLeaseRenewal } from "./repeatedStalls";
 import { hasAllServerUuids, listKnownServerUuids, trackServerUuidRound } from "./serverUuids";
 import {
   chainSteps,
@@ -98,7 +100,8 @@ function buildHeartbeat(
     term: durable.term,
     round,
     config: durable.config,
-    electedSet: role.electedSet,
+    electedSet: withHarmless(state, role.electedSet),
+    harmless: state.harmless,
     marker: role.executed ?? role.change?.marker,
     serverUuid,
     receivable: !["draining", "arming"].includes(role.phase),
@@ -112,6 +115,7 @@ function buildHeartbeat(
     turn: role.pendingSwitchover,
     canSuspend: canRideOutStall(state, role) || undefined,
     isSuspended: (canRideOutStall(state, role) && role.leaseUntil <= now) || undefined,
+    isYielding: state.hasYielded,
     isCorrupt: state.isCorrupt,
   };
 }
@@ -182,7 +186,11 @@ export function renewLease(state: RaftState, input: RaftStepInput): RaftStepResu
     role: { ...role, ...renewed, leaseUntil },
     deadlines: { ...state.deadlines, lease: computeStepDownDeadline(role, leaseUntil, state) },
   };
-  return [next, state.writable ? [buildLeaseAction(state, leaseUntil)] : []];
+  const isMeasured = leaseUntil > input.now && !isSoleVoter(state);
+  return [
+    isMeasured ? recordLeaseRenewal(next, role, input.now) : next,
+    state.writable ? [buildLeaseAction(state, leaseUntil)] : [],
+  ];
 }
 
 /** No other member can be elected in place of the only voter, so its lease need not expire (I7). */

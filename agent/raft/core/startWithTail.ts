@@ -61,8 +61,10 @@ export function beginElectionWait(state: RaftState, { now }: RaftStepInput): Ele
 }
 
 /** Checks whether this voter is unlikely to help elect anyone but the previous leader. */
-export const cannotHelpElect = ({ dataless, durable, mysqld, shuttingDown }: RaftState): boolean =>
-  shuttingDown || (!dataless && (durable.abstain || (mysqld !== "running" && mysqld !== "starting")));
+export const cannotHelpElect = ({ dataless, durable, mysqld, shuttingDown, health }: RaftState): boolean =>
+  shuttingDown ||
+  health.isApplierStopped === true ||
+  (!dataless && (durable.abstain || (mysqld !== "running" && mysqld !== "starting")));
 
 /**
  * Returns the time until which a previous leader waits for an elected one. It waits longer just after

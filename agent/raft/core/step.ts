@@ -20,6 +20,14 @@ import {
   sendImmediateHeartbeatReply,
   reportNotAcknowledging,
 } from "./heartbeat";
+import {
+  checkLocalTransactions,
+  commitHarmlessGtids,
+  onEmptyTransactionsCommitted,
+  onEmptyTransactionsFailed,
+  onTransactionsClassified,
+} from "./harmless";
+import { recordFollowerPoll } from "./repeatedStalls";
 import { onHeartbeatReply, onLeaseDeadline } from "./leader";
 import { onLeaderProbeTimer, onLeaderQuery, onNotLeader, onVotersProbed } from "./leaderStall";
 import { sendHeartbeats } from "./sendHeartbeats";
@@ -44,7 +52,6 @@ import {
   onReceiverLost,
   onFollowerActionFailed,
   onRewindFinished,
-  detectLocalWrites,
   reconcileFollowerMysqld,
 } from "./recovery";
 import { onQuorumRecoveryConfirmed } from "./quorumLoss";
@@ -182,14 +189,21 @@ const eventHandlers: EventHandlers = {
   rebuild: (state) => onRebuildRequested(state),
   observed: thenReconcileMysqld((state, { received, executed = "", health }, { now }) => {
     const serving = health.serving && state.isCorrupt !== true;
-    const observed: RaftState = { ...state, executed, health: { ...health, serving }, observedAt: now };
+    const observed: RaftState = {
+      ...recordFollowerPoll(state, now),
+      executed,
+      health: { ...health, serving },
+      observedAt: now,
+    };
     // A pending vote or candidacy must keep the set that was read for it.
-    return withoutActions(
-      state.pendingVote === undefined && state.role.role !== "candidate"
-        ? detectLocalWrites({ ...observed, received })
-        : observed,
-    );
+    return state.pendingVote === undefined && state.role.role !== "candidate"
+      ? checkLocalTransactions({ ...observed, received })
+      : withoutActions(observed);
   }),
+  classified: thenReconcileMysqld((state, event) =>
+    chainSteps(onTransactionsClassified(state, event), checkLocalTransactions),
+  ),
+  emptyCommitted: ifCurrentTerm((state, { gtids }) => onEmptyTransactionsCommitted(state, gtids)),
   corruption: (state, { isCorrupt }) =>
     withoutActions({
       ...state,
@@ -347,6 +361,7 @@ function onStarted(
 const onHeartbeatTimer = (state: RaftState, input: RaftStepInput): RaftStepResult =>
   chainSteps(
     sendHeartbeats(state, input),
+    (current) => commitHarmlessGtids(current, input),
     (current) => reconcileMembership(current, input),
     (current) => advancePromotion(current, input),
     (current) => finishSwitchoverIfCaughtUp(current, input),
@@ -429,6 +444,8 @@ function onFailed(
       return onFollowerActionFailed({ ...state, startError: reason }, name, input);
     case "fence": // Always retried. Meanwhile the watchdog kills mysqld, unless this is the only voter.
       return fenceIfWritable({ ...state, fencing: false });
+    case "classify": // The next poll or pre-vote repeats it.
+      return withoutActions({ ...state, isClassifying: undefined });
     default:
       return term === state.durable.term
         ? onTermActionFailed(state, { name, term, reason }, input)
@@ -436,12 +453,15 @@ function onFailed(
   }
 }
 
+// oxlint-disable-next-line complexity -- one case for each action
 function onTermActionFailed(
   state: RaftState,
   {
     name,
     reason,
-  }: ActionFailure<Exclude<MysqldActionName, "startMysqld" | "rewind" | "recoverData" | "clone" | "fence">>,
+  }: ActionFailure<
+    Exclude<MysqldActionName, "startMysqld" | "rewind" | "recoverData" | "clone" | "fence" | "classify">
+  >,
   input: RaftStepInput,
 ): RaftStepResult {
   switch (name) {
@@ -459,6 +479,8 @@ function onTermActionFailed(
         `promotion failed in the ${name} step: ${reason}`,
         input,
       );
+    case "commitEmpty":
+      return onEmptyTransactionsFailed(state, input);
     case "closeAhead": // The switchover proceeds without preparation.
       return withoutActions(state);
     case "quiesce":

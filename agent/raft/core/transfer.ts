@@ -7,9 +7,12 @@ import { computeElectionQuorum } from "../../../api/plan/quorum";
 import { countGtids, parseGtidSet } from "../../../api/mysql/gtid";
 import { preferIntactPeers } from "./corruption";
 import { isMemberResponsive, computeLosslessAcks } from "./eligibleMembers";
+import { withoutHarmless } from "./harmless";
+import { isSteadyPeer, shouldYieldLeadership } from "./repeatedStalls";
 import { MAX_FAILOVER_LAG_MS } from "./laggingLeader";
 import { containsGtidText } from "./logComparison";
 import {
+  announceEvent,
   chainSteps,
   listDataVoters,
   withDeadlines,
@@ -110,14 +113,15 @@ function rankTargets(state: RaftState, role: LeaderRole, now: number): PeerProgr
   return listOtherVoters(state)
     .flatMap((id) => role.peers[id] ?? [])
     .filter((peer) => !witnesses.includes(peer.id) && !peer.abstain && follows(peer))
-    .filter(({ id }) => isMemberResponsive(state, id, now))
-    .sort((a, b) => countReceived(b) - countReceived(a) || getLagMs(a) - getLagMs(b));
+    .filter(({ id, health }) => isMemberResponsive(state, id, now) && health?.isApplierStopped !== true)
+    .sort((a, b) => countReceived(state, b) - countReceived(state, a) || getLagMs(a) - getLagMs(b));
 }
 
 const isSwitchingOver = ({ phase, pendingSwitchover }: LeaderRole): boolean =>
   phase === "quiescing" || pendingSwitchover !== undefined;
 
-const countReceived = ({ received }: PeerProgress): number => countGtids(parseGtidSet(received));
+const countReceived = (state: RaftState, { received }: PeerProgress): number =>
+  countGtids(parseGtidSet(withoutHarmless(state, received)));
 const getLagMs = ({ health }: PeerProgress): number => health?.lagMs ?? 0;
 const isNearlyCaughtUp = (peer: PeerProgress): boolean => getLagMs(peer) <= MAX_SWITCHOVER_LAG_MS;
 
@@ -183,6 +187,24 @@ export function switchOverToIntendedVoter(state: RaftState, input: RaftStepInput
   return target === undefined
     ? withoutActions(state)
     : quiesce(state, getInstanceName(target.id), "the instance is being removed from the cluster", input);
+}
+
+/** The switchover is not prepared, because the next stall would interrupt the preparation. */
+export function yieldIfStallingRepeatedly(state: RaftState, input: RaftStepInput): RaftStepResult {
+  const { role } = state;
+  const { now } = input;
+  if (role.role !== "leader" || !shouldYieldLeadership(state, role, now)) return withoutActions(state);
+  if (role.leaseUntil <= now || findSwitchoverBlocker(state, undefined, now) !== undefined)
+    return withoutActions(state);
+  const target = listEligibleTargets(state, role, now).find(
+    (peer) => isSteadyPeer(peer) && isNearlyCaughtUp(peer) && peer.isCorrupt !== true,
+  );
+  if (target === undefined) return withoutActions(state);
+  return chainSteps(
+    quiesce({ ...state, hasYielded: true }, getInstanceName(target.id), "it stalled repeatedly", input),
+    (current) => sendHeartbeats(current, input),
+    (current) => [current, announceEvent({ type: "RepeatedStalls", successor: target.id })],
+  );
 }
 
 function quiesce(
@@ -309,7 +331,10 @@ function listAwaitedTargets(state: RaftState, role: LeaderRole, now: number): Pe
 function chooseTarget(state: RaftState, role: LeaderRole, now: number): PeerProgress | undefined {
   const eligible = listEligibleTargets(state, role, now);
   const named = eligible.find(({ id }) => getInstanceName(id) === role.transferTo);
-  if (named !== undefined && eligible.every(({ received }) => containsGtidText(named.received, received)))
+  if (
+    named !== undefined &&
+    eligible.every(({ received }) => containsGtidText(named.received, withoutHarmless(state, received)))
+  )
     return named;
   // After a crash the reported sets are out of date, so lag says more. If the current voter does lack a
   // commit, the voter that has it rejects the candidacy and stands itself.
@@ -373,7 +398,8 @@ export function stepDownAndTransferLeadership(
   if (role.role !== "leader") return withoutActions(state);
   const chosen = successor ?? chooseNextCandidate(state, role, cause);
   // A switchover is still reported as one if the lease expired or mysqld died before it finished.
-  const reportedCause = isSwitchingOver(role) ? "transfer" : cause;
+  const switchoverCause = state.hasYielded === true ? "stalled" : "transfer";
+  const reportedCause = isSwitchingOver(role) ? switchoverCause : cause;
   const isClosed = role.executed !== undefined || !state.writable || isClosedToClients(role);
   return chainSteps(
     stepDownAndFence(state, reason, input),
@@ -411,7 +437,9 @@ export function sendPendingTimeoutNow(state: RaftState): RaftStepResult {
   const next: RaftState = { ...state, successor: undefined };
   return [
     next,
-    term === durable.term ? [buildSendAction(next, id, { type: "timeoutNow", term, cause })] : [],
+    term === durable.term
+      ? [buildSendAction(next, id, { type: "timeoutNow", term, cause, isYielding: state.hasYielded })]
+      : [],
   ];
 }
 

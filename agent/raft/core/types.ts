@@ -126,6 +126,7 @@ export interface PeerProgress {
   /** The member has executed the elected set and could take over (laggingLeader.ts). */
   readonly canOpen?: boolean;
   readonly isCorrupt?: boolean;
+  readonly stalledMs?: number;
   /** The term and version of the configuration that the member has persisted. */
   readonly configTerm: RaftTerm;
   readonly configVersion: number;
@@ -177,6 +178,12 @@ export interface LeaderRole {
   readonly leaseRenewedAt?: number;
   /** The lease has expired, and mysqld is suspended until it is renewed. */
   readonly isSuspended?: boolean;
+  /** This leader replaced one that stalled, and has not yet shown that it does better (repeatedStalls.ts). */
+  readonly mayShareStalls?: boolean;
+  /** The harmless GTIDs for which this leader has committed empty transactions. */
+  readonly committedHarmless?: GtidText;
+  /** When the next `commitEmpty` action may start. Infinity while one is running. */
+  readonly commitEmptyAt?: number;
   /** The number of known server UUIDs, and the first round that carried that many. */
   readonly sentUuids?: { readonly count: number; readonly firstRound: number };
   readonly peers: Readonly<Record<MemberId, PeerProgress>>;
@@ -299,6 +306,19 @@ export interface RaftState {
   readonly health: FollowerHealth;
   /** InnoDB has reported a corrupt page in this member's data (corruption.ts). */
   readonly isCorrupt?: boolean;
+  /** GTIDs that changed no data, according to this member's binary log or to another member (harmless.ts). */
+  readonly harmless?: GtidText;
+  /** The GTIDs that the last `classify` action read. Those that are not in `harmless` count as data changes. */
+  readonly classified?: GtidText;
+  readonly isClassifying?: boolean;
+  /** How much of its stall budget the member had used when its last stall ended (repeatedStalls.ts). */
+  readonly stalls?: { readonly usedMs: number; readonly at: number };
+  /** The member gave up its term because it stalled repeatedly, and no leader has been elected since. */
+  readonly hasYielded?: boolean;
+  /** The last leader that this member followed gave up its term for that reason. */
+  readonly hasLeaderYielded?: boolean;
+  /** The total time for which this process has been an open leader without a lease, and then resumed. */
+  readonly suspendedMs?: number;
   /** When this member's election timeout first passed since it last knew a leader. */
   readonly leaderlessSince?: number;
   readonly pendingVote?: PendingVoteRequest;

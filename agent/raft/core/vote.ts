@@ -5,6 +5,7 @@
  * afterwards. Its mysqld is fenced, so that no voter outside the electing majority can still acknowledge its
  * commits. And the vote is on disk, so that a crash cannot make it vote twice.
  */
+import { buildRequiredLog, classifyMissingFromCandidate } from "./harmless";
 import { isWaitingForStalledLeader } from "./leaderStall";
 import { isNewerConfig, dominatesLog, buildLogSummary } from "./logComparison";
 import {
@@ -74,7 +75,10 @@ export function replyToPendingPreVotes(state: RaftState, input: RaftStepInput): 
       : shouldCampaignInstead(current, request)
         ? scheduleImmediateElection(current, input)
         : current;
-    return [next, [buildPreVoteReply(next, request, granted)]];
+    const reply: RaftStepResult = [next, [buildPreVoteReply(next, request, granted)]];
+    return granted
+      ? reply
+      : chainSteps(reply, (after) => classifyMissingFromCandidate(after, request.standing));
   };
   const steps = state.preVotes.map((request) => (current: RaftState) => answer(current, request));
   return chainSteps([{ ...state, preVotes: [] }, []], ...steps);
@@ -187,7 +191,9 @@ export function decidePendingVote(state: RaftState, input: RaftStepInput): RaftS
     const next = isBetterCandidate(withoutRequest, request)
       ? scheduleImmediateElection({ ...withoutRequest, electionCause: request.cause }, input)
       : withoutRequest;
-    return [next, [buildVoteReply(next, request, false)]];
+    return chainSteps([next, [buildVoteReply(next, request, false)]], (current) =>
+      classifyMissingFromCandidate(current, request.standing),
+    );
   }
   return chainSteps(
     persistState(resetElectionTimer(withoutRequest, input), { vote: request.from }),
@@ -213,7 +219,7 @@ function isCandidateAcceptable(state: RaftState, request: PreVoteRequest | VoteR
     const last = Math.max(receivedTerm, lastWonTerm);
     return request.won >= last || request.standing.lastTerm > last;
   }
-  return dominatesLog(request.standing, buildLogSummary(state.durable, state.received));
+  return dominatesLog(request.standing, buildRequiredLog(state));
 }
 
 /** Checks whether this member should be the candidate instead. */
@@ -229,6 +235,7 @@ function isBetterCandidate(state: RaftState, request: PreVoteRequest | VoteReque
  */
 export function canBeCandidate(state: RaftState): boolean {
   const { abstain, errantGtids, cloning } = state.durable;
+  if (state.health.isApplierStopped === true) return false; // It could never finish its drain.
   const able = state.mysqld === "running" && !state.writable && !state.fencing && !state.shuttingDown;
   return able && isVoter(state) && !isWitness(state) && !abstain && !cloning && errantGtids === "";
 }

@@ -32,7 +32,7 @@ const MESSAGE_BUILDERS: MessageBuilders = {
   SwitchoverDropped: ({ reason }, instance) =>
     `${instance} accepted a switchover request but had to cancel it: ${reason}`,
   Fenced: ({ term, reason }, instance) =>
-    `${instance} stopped accepting writes in term ${term}: ${reason.slice(0, MAX_REASON_LENGTH)}`,
+    `${instance} stopped serving as primary in term ${term}: ${reason.slice(0, MAX_REASON_LENGTH)}`,
   Rewound: ({ gtids, savedCopyMessage }, instance) =>
     `${instance} discarded unacknowledged transactions in order to rejoin: ${truncateGtids(gtids)}${formatSavedCopy(savedCopyMessage)}`,
   TransactionsDiscarded: ({ gtids, savedCopyMessage }, instance) =>
@@ -52,6 +52,8 @@ const MESSAGE_BUILDERS: MessageBuilders = {
   Recovered: ({ clusterId, formerClusterId }, instance) =>
     `Recovered from quorum loss: ${instance} is now the only member of cluster ${clusterId}. ` +
     `Transactions that existed only on the other members of cluster ${formerClusterId} are lost.`,
+  RepeatedStalls: ({ successor }, instance) =>
+    `${instance} keeps stalling, so it is handing the primary role to ${getInstanceName(successor)}; check the CPU, memory and network of its node`,
   WritesBlocked: ({ blocker }, instance) => `Writes on ${instance} are waiting for ${blocker}`,
 };
 

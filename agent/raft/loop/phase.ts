@@ -20,6 +20,8 @@ export interface MemberPhaseDetails {
   readonly replicationError?: string;
   /** On a primary: its lease has expired, and it is trying to renew it. */
   readonly isLeaseExpired?: boolean;
+  /** On a primary: clients cannot write, as in a replica cluster. */
+  readonly isReadOnly?: boolean;
   /** On a healthy primary: since when (RFC 3339) all writers have been waiting, and for what. */
   readonly writesBlocked?: { readonly since: string; readonly by: string };
   /** On a primary: the replicas that writes are throttled for. */
@@ -69,7 +71,7 @@ const describeRebuildPolicy = ({ intent }: RaftState): string =>
 function describeLeader(
   state: RaftState,
   role: LeaderRole,
-  { writesBlocked, writeThrottle, drainDelayMs, isLeaseExpired }: MemberPhaseDetails,
+  { writesBlocked, writeThrottle, drainDelayMs, isLeaseExpired, isReadOnly }: MemberPhaseDetails,
 ): string {
   const term = state.durable.term;
   const k = state.durable.config?.k ?? 0;
@@ -86,11 +88,11 @@ function describeLeader(
     case "leasing":
       return `elected in term ${term}; waiting for a majority to confirm its lease`;
     case "opening":
-      return `elected in term ${term}; opening for writes`;
+      return `elected in term ${term}; opening to clients`;
     case "open":
       if (isLeaseExpired)
         return `primary in term ${term}, but clients are paused because its lease has expired; waiting for a majority to renew it`;
-      return `primary in term ${term}, open for writes${describeChange(role)}${describeBlockedWrites(writesBlocked)}${describeThrottle(writeThrottle)}${describeEviction(drainDelayMs)}`;
+      return `primary in term ${term}, ${isReadOnly ? "read-only" : "open for writes"}${describeChange(role)}${describeBlockedWrites(writesBlocked)}${describeThrottle(writeThrottle)}${describeEviction(drainDelayMs)}`;
     case "quiescing":
       return `switching over${role.transferTo ? ` to ${role.transferTo}` : ""} in term ${term}; waiting for pending commits to finish`;
   }
@@ -225,6 +227,8 @@ function describeLeaderless(state: RaftState): string {
   const { durable, intent } = state;
   if (intent?.stopped === true)
     return "the cluster is stopped and has no primary; waiting for the pod to terminate";
+  if (state.health.isApplierStopped === true)
+    return "no primary is reachable; cannot be elected because its replication applier has stopped";
   return durable.abstain
     ? "no primary is reachable; cannot be elected until it has caught up"
     : `no primary is reachable yet${describeFailedPromotion(state)}`;

@@ -184,7 +184,7 @@ const phases: { name: string; state: RaftState; lagMs?: number; phase: string }[
   {
     name: "opening",
     state: voter({ role: leader("opening") }),
-    phase: "elected in term 3; opening for writes",
+    phase: "elected in term 3; opening to clients",
   },
   { name: "open", state: voter({ role: leader("open") }), phase: "primary in term 3, open for writes" },
   {

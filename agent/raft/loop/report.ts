@@ -3,6 +3,7 @@
  * snapshot.
  */
 import type { MemberStatus, MysqldState } from "../../../api/wire/memberStatus";
+import { isReadOnlyPrimary } from "../../../api/wire/site";
 import { computeElectionQuorum } from "../../../api/plan/quorum";
 import type { MysqldSnapshot } from "../../mysqld/snapshot";
 import {
@@ -38,7 +39,8 @@ export function buildRaftStatusReport(input: RaftStatusInput): TopologyStatusRep
     delayMs,
     catchingUp,
     offline,
-    replicationError: getReplicationError(snapshot),
+    replicationError: snapshot.applierError ?? getReplicationError(snapshot),
+    isReadOnly: isReadOnlyPrimary(snapshot),
     isLeaseExpired: isLeaseExpired(input),
     writesBlocked,
     connectionLimitMessage,
@@ -60,6 +62,11 @@ export function buildRaftStatusReport(input: RaftStatusInput): TopologyStatusRep
     waitsForOthers: isMysqldStartDeferred(state) || undefined,
     writesBlocked,
     errant: state.durable.errantGtids,
+    harmless: state.harmless,
+    applierError: state.mysqld === "running" ? snapshot.applierError : undefined,
+    abstains: state.durable.abstain || undefined,
+    rebuildsInPlace: !state.dataless || undefined,
+    suspendedMs: Math.round(state.suspendedMs ?? 0),
     quorum: buildQuorumStatus(input),
     delayMs: delayMs > 0 ? delayMs : undefined,
   };

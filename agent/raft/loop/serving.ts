@@ -46,7 +46,7 @@ export function isRaftMemberReady(input: ServingStateInput): boolean {
   if (getMemberRole(state) === "witness")
     return state.role.role === "follower" && state.role.leader !== undefined && isVoter(state);
   // A delayed replica is in no Service but still fulfils its role.
-  if ((input.delayMs ?? 0) > 0 && isFollowing(state)) return true;
+  if ((input.delayMs ?? 0) > 0 && isFollowing(state)) return state.health.isApplierStopped !== true;
   return isServingAsPrimary(input) || (isServingAsReplica(state) && !catchingUp);
 }
 

@@ -1,6 +1,7 @@
 /** Determines which member can take over without a long interruption, and why others cannot. */
 import { getInstanceName } from "../../../api/kinds/names";
 import { MAX_SWITCHOVER_LAG_MS, findSwitchoverBlocker } from "../core";
+import { isPeerStallingAlone } from "../core/repeatedStalls";
 import type { PeerProgress, RaftState } from "../core/types";
 import type { SwitchoverTargetResult } from "../../topology/topology";
 
@@ -38,17 +39,24 @@ export function selectRaftSwitchoverTarget(
 
 /** Returns a message that explains why the instance cannot take over, or undefined if it can. */
 function findTargetBlocker(state: RaftState, name: string, now: number): string | undefined {
-  const { config, term } = state.durable;
+  const { config } = state.durable;
   const id = config?.voters.find((voter) => getInstanceName(voter) === name);
   if (id === undefined) return describeNonVoter(state, name);
   if (config?.witnesses.includes(id)) return `${name} is a witness and has no data`;
   const peer = findPeer(state, name);
   if (peer === undefined) return `${name} has not responded since the last election`;
+  return findPeerBlocker(state, peer, now);
+}
+
+function findPeerBlocker(state: RaftState, peer: PeerProgress, now: number): string | undefined {
+  const name = getInstanceName(peer.id);
   const silentMs = now - peer.lastReplyAt;
   if (silentMs >= state.tuning.electionMinMs)
     return `${name} has not responded for ${formatSeconds(silentMs)}`;
   if (peer.isCorrupt === true) return `${name} has corrupt data`;
-  if (peer.receivingTerm !== term) return `${name} is not replicating from the primary yet`;
+  if (peer.health?.isApplierStopped === true) return `the replication applier of ${name} has stopped`;
+  if (isPeerStallingAlone(state, peer, now)) return `${name} keeps stalling`;
+  if (peer.receivingTerm !== state.durable.term) return `${name} is not replicating from the primary yet`;
   if (peer.abstain) return `${name} cannot be elected until it has caught up`;
   return findLagBlocker(name, peer.health?.lagMs ?? 0);
 }

@@ -3,6 +3,7 @@
  * and responds to queries from its state.
  */
 import type { ClusterIntent } from "../../../api/wire/intent";
+import type { InPlaceRebuildRequest } from "../../../api/wire/rebuild";
 import { createCorruptionHandOver } from "../../member/health/corruptionHandOver";
 import type { AgentLogger } from "../../runtime/log";
 import type { PeerNetwork } from "../../peers";
@@ -43,6 +44,7 @@ import { createPrimaryGate } from "./gate";
 import { summariseRaftMember } from "./member";
 import { getMessageCoalescingKey, parseRaftMessage } from "./messages";
 import { listRaftReaders } from "./readers";
+import { decideInPlaceRebuild } from "./rebuildRequest";
 import { buildSurvivorState } from "./survivorState";
 import { buildRaftStatusReport } from "./report";
 import { isRaftMemberReady, isServingAsPrimary, type ServingStateInput } from "./serving";
@@ -224,7 +226,8 @@ class RaftTopology implements ReplicationTopology {
     const { clusterId, formerClusterIds, members, initialised, timing, autoFailover } = intent;
     const { stopped, rebuildDiverged, restored, zones, lossy } = intent;
     const tuning = computeElectionTuning(timing, autoFailover);
-    const policy = { stopped, rebuildDiverged, restored, zones, lossy, tuning };
+    const isRebuilding = intent.rebuilding?.includes(this.options.instance);
+    const policy = { isRebuilding, stopped, rebuildDiverged, restored, zones, lossy, tuning };
     this.runner.post({ type: "intent", clusterId, formerClusterIds, members, initialised, ...policy });
   }
 
@@ -258,6 +261,12 @@ class RaftTopology implements ReplicationTopology {
     const begin = (): void => this.runner.post({ type: "transfer", to, reason });
     if (to === undefined || clientDrain === undefined) return begin();
     void clientDrain.switchover.run(to).then((isPrimary) => isPrimary && begin());
+  }
+
+  rebuildInPlace(request: InPlaceRebuildRequest): string | undefined {
+    const decision = decideInPlaceRebuild(this.runner.snapshot(), request, this.options.clock.now());
+    if (decision === "start") this.runner.post({ type: "rebuild" });
+    return typeof decision === "string" ? undefined : decision.refusal;
   }
 
   getSwapReadiness(): DataSwapReadiness {

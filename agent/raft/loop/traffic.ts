@@ -22,6 +22,8 @@ const ACTION_BY_RESULT: Readonly<
   dataRecovered: "recoverData",
   dataUnrecoverable: "recoverData",
   cloned: "clone",
+  classified: "classify",
+  emptyCommitted: "commitEmpty",
   marked: "mark",
 };
 

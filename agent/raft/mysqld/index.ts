@@ -46,6 +46,8 @@ export function createRaftMysqld(options: ManagedMysqldOptions): RaftMysqld {
   return new SemiSyncMysqld(options);
 }
 
+const isReadAction = (name: MysqldAction["name"]): boolean => name === "readReceived" || name === "classify";
+
 class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
   private readonly guard: ExternalSemiSyncGuard;
   private readonly monitor: PrimaryHealthMonitor;
@@ -55,8 +57,8 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
   private listener: ((event: RaftEvent) => void) | undefined;
   /** The term for which clients have connected ahead of a switchover. */
   private switchoverTerm: RaftTerm | undefined;
-  /** After a recovery from a power loss, the transactions that must apply without an error. */
-  private replayAfterPowerLoss = "";
+  /** The transactions that the member replays instead of being cloned, after a power loss or on a new volume. */
+  private replayedGtids = "";
   private bufferedEvents: RaftEvent[] | undefined = [];
 
   constructor(options: ManagedMysqldOptions) {
@@ -89,10 +91,9 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
   }
 
   start(term: RaftTerm, action: MysqldAction): void {
-    if (action.name !== "readReceived" && action.name !== "closeAhead")
-      this.observer.followedTerm = undefined;
+    if (!isReadAction(action.name) && action.name !== "closeAhead") this.observer.followedTerm = undefined;
     if (action.name === "follow") this.readers.onFollow();
-    else if (action.name !== "readReceived") this.readers.pause();
+    else if (!isReadAction(action.name)) this.readers.pause();
     this.runner.start(term, action);
     if (action.name === "stopReceiver" && action.awaitedGtids !== undefined)
       prefetchPromotionChecks(this.server, term, action.awaitedGtids);
@@ -195,15 +196,16 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
   }
 
   private restartApplier(error: string): void {
-    // A statement that is not atomic may have left part of its effects behind.
-    if (!containsGtidText(this.observer.snapshot.executedGtids ?? "", this.replayAfterPowerLoss)) {
-      this.options.log("the replication applier failed after a power loss; cloning the data", { error });
+    // The primary has got past the transaction, so a clone does too.
+    const isReplaying = !containsGtidText(this.observer.snapshot.executedGtids ?? "", this.replayedGtids);
+    if (isReplaying && this.observer.followedTerm !== undefined) {
+      this.options.log("failed to replay the primary's history; cloning the data", { error });
       return this.emit({ type: "rebuild" });
     }
     this.options.log("the replication applier stopped with an error; restarting it", { error });
     this.runner.runInReceiverLane("failed to restart the replication applier", async (session) => {
       // If an action has started in the meantime, it decides what should run.
-      if (this.observer.followedTerm === undefined) return;
+      if (!this.runner.names.every(isReadAction) || this.server.requiredAcks >= 0) return;
       // Account changes keep failing until a restart has repaired the grant tables.
       if (await needsAccountRepair(this.server, session)) await this.server.kill();
       else await session.query(START_APPLIER_SQL);
@@ -254,8 +256,7 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
       this.observer.followedTerm = event.term;
       this.readers.onFollowed();
     }
-    if (event.type === "dataRecovered") this.replayAfterPowerLoss = event.leaderGtids;
-    if (event.type === "cloned") this.replayAfterPowerLoss = "";
+    this.trackReplay(event);
     if (event.type === "closedAhead") this.expectClients(event.term + 1);
     if (event.type === "opened") this.server.keepSessions("primary");
     if (event.type === "quiesced") this.updateDirtyPageFlushing();
@@ -264,6 +265,12 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
     this.emit(event);
     if (event.type === "opened") this.onOpened(event.term);
     if (event.type === "followed" || (event.type === "fenced" && !event.killed)) void this.scheduler.stop();
+  }
+
+  private trackReplay(event: RaftEvent): void {
+    if (event.type === "followed") this.replayedGtids = event.replayedGtids ?? this.replayedGtids;
+    if (event.type === "dataRecovered") this.replayedGtids = event.leaderGtids;
+    if (event.type === "cloned") this.replayedGtids = "";
   }
 
   private onOpened(term: RaftTerm): void {

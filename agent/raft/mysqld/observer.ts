@@ -4,7 +4,9 @@
  */
 import { countGtids, parseGtidSet } from "../../../api/mysql/gtid";
 import { pollOnSharedTimer } from "../../runtime/pollTimer";
+import { containsGtidText } from "../core/logComparison";
 import type { RaftEvent, RaftTerm } from "../core/types";
+import { hasApplierFailed, updateApplierFailure, type ApplierFailure } from "./applierFailure";
 import { NO_APPLIER_RESTARTS, planApplierRestart, type ApplierRestartState } from "./applierRestart";
 import { MysqldUsageSampler } from "../../member/usageSampler";
 import {
@@ -39,6 +41,7 @@ export class ReplicationObserver {
   /** The member is healthy and nothing was written since the previous poll, so the next poll is skipped. */
   private skipsNextPoll = false;
   private restarts: ApplierRestartState = NO_APPLIER_RESTARTS;
+  private applierFailure: ApplierFailure | undefined;
   private binlogRotation: BinlogRotationState | undefined;
   private rotating = false;
   private readonly usage: MysqldUsageSampler;
@@ -73,7 +76,7 @@ export class ReplicationObserver {
     this.followedTerm = undefined;
     this.lag = UNKNOWN_REPLICATION_LAG;
     this.snapshot = {};
-    this.binlogRotation = undefined;
+    this.applierFailure = this.binlogRotation = undefined;
     this.usage.reset();
   }
 
@@ -100,24 +103,52 @@ export class ReplicationObserver {
         QUERY_TIMEOUT_MS,
       );
       const status = findDefaultChannel(channels);
-      if (this.stopPolling === undefined || stateRow === undefined) return;
-      this.updateSnapshot(status, stateRow);
+      if (stateRow === undefined) return;
+      const executed = stripGtidWhitespace(stateRow["executed"]);
+      const received = computeReceivedGtids({
+        retrieved: stripGtidWhitespace(status?.["Retrieved_Gtid_Set"]),
+        executed,
+      });
+      const failure = await updateApplierFailure(
+        this.applierFailure,
+        { status, received, executed },
+        session,
+      );
+      if (this.stopPolling === undefined) return;
+      this.applierFailure = failure;
+      this.rebuildIfGtidsWereReset(stateRow, executed);
+      this.updateSnapshot(status, stateRow, executed, received);
+      this.restartApplierIfDue(status);
       const lost = await this.isReceiverLost(status);
       // The loss is reported once. A receiver that shows "Connecting" retries automatically.
       if (followedTerm !== undefined && followedTerm === this.followedTerm && lost) {
         this.followedTerm = undefined;
         this.emit({ type: "receiverLost", term: followedTerm, purged: hasSourcePurgedBinlogs(status) });
       }
-      if (followedTerm !== undefined && followedTerm === this.followedTerm) {
-        this.restartApplierIfDue(status);
+      if (followedTerm !== undefined && followedTerm === this.followedTerm)
         this.rotateBinlogIfDue(this.server.limits.maxBinlogTransactions);
-      }
       await this.usage.sampleIfDue();
     } catch {
       // mysqld is starting, stopping or busy. The next poll tries again.
     } finally {
       this.busy = false;
     }
+  }
+
+  /**
+   * Root can run RESET BINARY LOGS AND GTIDS on a replica. The member would then vote without the transactions
+   * that it acknowledged, and apply them a second time.
+   */
+  private rebuildIfGtidsWereReset(stateRow: SqlRow, executed: string): void {
+    const { serverUuid, executedGtids = "" } = this.snapshot;
+    if (
+      this.followedTerm === undefined ||
+      stateRow["uuid"] !== serverUuid ||
+      containsGtidText(executed, executedGtids)
+    )
+      return;
+    this.server.options.log("the replica's GTID history was reset; cloning the data");
+    this.emit({ type: "rebuild" });
   }
 
   private async isReceiverLost(status: SqlRow | undefined): Promise<boolean> {
@@ -142,12 +173,12 @@ export class ReplicationObserver {
     return password !== this.server.receiverPassword;
   }
 
-  private updateSnapshot(status: SqlRow | undefined, stateRow: SqlRow): void {
-    const executedGtids = stripGtidWhitespace(stateRow["executed"]);
-    const receivedGtids = computeReceivedGtids({
-      retrieved: stripGtidWhitespace(status?.["Retrieved_Gtid_Set"]),
-      executed: executedGtids,
-    });
+  private updateSnapshot(
+    status: SqlRow | undefined,
+    stateRow: SqlRow,
+    executedGtids: string,
+    receivedGtids: string,
+  ): void {
     const readOnly = Number(stateRow["readOnly"]) === 1;
     const offline = Number(stateRow["offline"]) === 1;
     // After a clone, the lag samples of the old data no longer apply.
@@ -164,7 +195,9 @@ export class ReplicationObserver {
     const { lagMs: ms, caughtUp } = this.lag;
     const lagMs = readOnly ? ms : undefined;
     // A delayed replica accepts direct queries, but is in no Service and is never a donor.
-    const serving = !offline && (!readOnly || isChannelRunning(status)) && this.server.delayMs === 0;
+    const applierError = this.applierFailure?.message;
+    const isReplicating = isChannelRunning(status) && applierError === undefined;
+    const serving = !offline && (!readOnly || isReplicating) && this.server.delayMs === 0;
     this.skipsNextPoll = serving && receivedGtids === this.snapshot.executedGtids;
     this.snapshot = {
       version: String(stateRow["version"]),
@@ -179,10 +212,16 @@ export class ReplicationObserver {
       offline,
       ...this.usage.lastSample,
       sourcePort: status && Number(status["Source_Port"]),
+      applierError,
       replication: summariseReplication(status),
     };
+    this.emitObservation(serving);
+  }
+
+  private emitObservation(serving: boolean): void {
+    const { receivedGtids = "", executedGtids, lagMs = 0 } = this.snapshot;
     const { address, node } = this.server.options;
-    const health = { serving, lagMs: lagMs ?? 0, address, node };
+    const health = { serving, lagMs, address, node, isApplierStopped: this.applierFailure && true };
     this.emit({ type: "observed", received: receivedGtids, executed: executedGtids, health });
   }
 
@@ -195,10 +234,12 @@ export class ReplicationObserver {
   }
 
   private restartApplierIfDue(status: SqlRow | undefined): void {
-    const failed = status?.["Replica_SQL_Running"] === "No" && Number(status["Last_SQL_Errno"]) !== 0;
+    // Without a primary, the member cannot be elected until its applier has got past the error.
+    const failed = hasApplierFailed(status) && (this.followedTerm ?? this.applierFailure) !== undefined;
     const [restarts, start] = planApplierRestart(this.restarts, { now: performance.now(), failed });
     this.restarts = restarts;
-    if (start) this.restartApplier(redactMysqlError(status?.["Last_SQL_Error"]));
+    if (start)
+      this.restartApplier(this.applierFailure?.message ?? redactMysqlError(status?.["Last_SQL_Error"]));
   }
 
   /**

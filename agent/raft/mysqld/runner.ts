@@ -33,7 +33,20 @@ const getLane = (name: MysqldActionName): string => LANES[name] ?? name;
 
 /** For each action, the others that it cancels because they could undo its work. */
 const CANCELS: { readonly [Name in MysqldActionName]?: readonly MysqldActionName[] } = {
-  fence: ["drain", "arm", "barrier", "open", "quiesce", "mark", "follow", "setAcks", "exclude", "admit"],
+  fence: [
+    "drain",
+    "arm",
+    "barrier",
+    "open",
+    "quiesce",
+    "mark",
+    "commitEmpty",
+    "follow",
+    "setAcks",
+    "exclude",
+    "admit",
+  ],
+  quiesce: ["commitEmpty"],
   stopReceiver: ["follow"],
   follow: ["closeAhead"],
 };

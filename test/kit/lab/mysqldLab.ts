@@ -306,6 +306,8 @@ const RESULT_EVENT_TYPES: Record<MysqldAction["name"], readonly string[]> = {
   startMysqld: ["mysqldReady"],
   stopReceiver: ["receiverStopped"],
   readReceived: ["receivedRead"],
+  classify: ["classified"],
+  commitEmpty: ["emptyCommitted"],
   fence: ["fenced"],
   drain: ["drained"],
   arm: ["armed"],

@@ -10,6 +10,7 @@ import { computeBackoffMs } from "../../../../utils/backoff";
 import { sleep } from "../../../runtime/sleep";
 import { containsGtidText } from "../../core/logComparison";
 import type { MysqldAction } from "../../core/types";
+import { hasApplierFailed } from "../applierFailure";
 import { REMOVE_COMMIT_SIZE_LIMIT_SQL } from "../commitLimit";
 import { setReplicationDelay } from "../delay";
 import type { MysqlCredentials } from "../../../mysqld/options";
@@ -38,6 +39,7 @@ import {
 } from "../../../mysqld/sql";
 import type { MysqldActionHandler, MysqldActionContext } from "./context";
 import { disableSemiSyncSource } from "./disarm";
+import { subtractHarmlessGtids } from "./harmless";
 import { awaitApplierCatchUp } from "./awaitCatchUp";
 import { closeMysqldToClients } from "../../../mysqld/clients/gate";
 import { removeRemoteChannelIfPresent, subtractRemoteClusterGtids } from "./remoteCluster";
@@ -97,7 +99,7 @@ const restartReplication: MysqldActionHandler<"follow"> = async (context, action
   if (Number(fence?.["semi"]) !== 0) await disableSemiSyncSource(context);
   const sets = parseReplicaGtidSets([status, executed]);
   const received = computeReceivedGtids(sets);
-  const extra = findErrantGtids(received, { ...action, term });
+  const extra = await subtractHarmlessGtids(context, findErrantGtids(received, { ...action, term }));
   const errant = await subtractRemoteClusterGtids(context, extra, action.leader);
   if (errant !== "") {
     // I9: a diverged member serves no reads and applies no more errant transactions.
@@ -109,7 +111,8 @@ const restartReplication: MysqldActionHandler<"follow"> = async (context, action
   }
   if (Number(fence?.["ro"]) !== 1)
     throw new Error("cannot start replication: mysqld is still writable and must be fenced first");
-  if (await shouldCloneInstead(server, action, received)) return { type: "receiverLost", term, purged: true };
+  const firstCopy = received === "" ? await planFirstCopy(server, action) : {};
+  if (firstCopy === "clone") return { type: "receiverLost", term, purged: true };
   context.throwIfSuperseded();
   const channel = { status: findDefaultChannel(status), hasBacklog: hasUnappliedTransactions(sets) };
   const ahead =
@@ -121,7 +124,7 @@ const restartReplication: MysqldActionHandler<"follow"> = async (context, action
   // The source first scans its log up to this member's position, and then sends what arrived in the meantime.
   if (ahead !== undefined) await awaitApplierCatchUp(context, ahead);
   await acceptReaders(context);
-  return { type: "followed", term };
+  return { type: "followed", term, ...firstCopy };
 };
 
 /** @returns false when the source has purged what this member needs */
@@ -135,7 +138,7 @@ async function startReplication(
   const relaxed = server.options.durability === "process";
   if (relaxed) await recordRelaxedDurability(context);
   const start = createReceiverStarter(server, getReplicationAccount(await server.options.secrets()));
-  await context.batch([
+  const statements = [
     SET_APPLIER_OPTIONS_SQL,
     ...buildRepointStatements(server, source, channel),
     `SET GLOBAL rpl_semi_sync_replica_enabled=${action.acknowledge ? "ON" : "OFF"}`,
@@ -143,7 +146,8 @@ async function startReplication(
     REMOVE_COMMIT_SIZE_LIMIT_SQL,
     start(),
     START_APPLIER_SQL,
-  ]);
+  ];
+  await whileApplierWaits(context, channel, () => context.batch(statements));
   server.source = source;
   server.remoteCatchUpSince = undefined;
   const running = await waitForReceiver(context, start);
@@ -193,22 +197,45 @@ async function rejectLateWriters({ server, throwIfSuperseded }: MysqldActionCont
 }
 
 /**
- * Whether this member is empty and a clone would be faster than replaying the primary's history. A wiped
- * replica replays 30,000 transactions in 72 s under load and is of no use until it has caught up. Group
- * Replication makes the same decision with group_replication_clone_threshold.
+ * Decides how an empty member gets its data. A wiped replica replays 30,000 transactions in 72 s under load and
+ * is of no use until it has caught up. Group Replication makes the same decision with
+ * group_replication_clone_threshold.
  *
  * A member that must acknowledge is not cloned, because its vote may be needed meanwhile. Nor is a delayed
- * replica, which would start with data that it should hold back.
+ * replica, which would start with data that it should hold back, unless it is being rebuilt.
  */
-async function shouldCloneInstead(
+async function planFirstCopy(
   { options, limits, delayMs }: MysqldServer,
-  { leader, replaysAllHistory, acknowledge }: FollowAction,
-  received: GtidText,
-): Promise<boolean> {
-  if (received !== "" || replaysAllHistory === true || acknowledge || delayMs > 0) return false;
+  { leader, replaysAllHistory, neverReplays, acknowledge }: FollowAction,
+): Promise<"clone" | { readonly replayedGtids?: GtidText }> {
+  if (acknowledge) return {};
+  if (neverReplays === true) return "clone";
+  if (delayMs > 0) return {};
   // If the primary is unreachable, the receiver will report it.
   const { executed } = await queryPeerGtids(options, leader).catch(() => ({ executed: "" }));
-  return countGtids(parseGtidSet(executed)) > limits.maxReplayTransactions;
+  const isLong = countGtids(parseGtidSet(executed)) > limits.maxReplayTransactions;
+  return isLong && replaysAllHistory !== true ? "clone" : { replayedGtids: executed };
+}
+
+/**
+ * A stopped applier is started before the source changes, but it may fail again at once, and the relay log
+ * would then be purged (I1). A global read lock keeps it waiting at its first transaction meanwhile.
+ */
+async function whileApplierWaits(
+  { server, throwIfSuperseded }: MysqldActionContext,
+  { status, hasBacklog }: ReplicationChannel,
+  changeSource: () => Promise<unknown>,
+): Promise<unknown> {
+  if (!hasBacklog || status?.["Replica_SQL_Running"] === "Yes") return changeSource();
+  const session = server.session("holdApplier");
+  try {
+    await closeMysqldToClients(server, "follow", server.limits.readOnlyTimeoutMs); // Readers would delay the lock.
+    await session.query("FLUSH LOCAL TABLES WITH READ LOCK", server.limits.receiverTimeoutMs);
+    throwIfSuperseded();
+    return await changeSource();
+  } finally {
+    session.abort(new Error("the global read lock is no longer needed"));
+  }
 }
 
 /**
@@ -285,7 +312,9 @@ async function waitForReceiver(
     const status = await readReplicaStatus(context.session);
     context.throwIfSuperseded();
     const now = performance.now();
-    if (isChannelRunning(status)) return status;
+    // A member whose applier has failed still acknowledges.
+    if (isChannelRunning(status) || (status?.["Replica_IO_Running"] === "Yes" && hasApplierFailed(status)))
+      return status;
     if (hasSourcePurgedBinlogs(status)) return undefined;
     if (now > until) {
       await context.query("STOP REPLICA IO_THREAD");

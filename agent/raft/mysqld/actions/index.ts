@@ -9,6 +9,7 @@ import { drainRelayLog } from "./drain";
 import { readmitMemberToReplication, excludeMemberFromReplication } from "./exclude";
 import { fenceMysqld } from "./fence";
 import { followPrimary } from "./follow";
+import { classifyTransactions, commitEmptyTransactions } from "./harmless";
 import { commitMarkerTransaction } from "./mark";
 import { openPrimaryToClients } from "./open";
 import { quiescePrimary } from "./quiesce";
@@ -22,6 +23,8 @@ export const mysqldActionHandlers: { readonly [Name in MysqldActionName]: Mysqld
   startMysqld,
   stopReceiver: stopReplicationReceiver,
   readReceived: readReceivedGtids,
+  classify: classifyTransactions,
+  commitEmpty: commitEmptyTransactions,
   fence: fenceMysqld,
   closeAhead: closeSwitchoverTargetToClients,
   drain: drainRelayLog,

@@ -193,3 +193,58 @@ test("a restarted agent reattaches to the running mysqld", async () => {
   expect(await a.run(2, { name: "startMysqld" })).toMatchObject({ type: "mysqldReady" });
   expect(await a.pid()).toBe(pid);
 });
+
+test("I1: an empty transaction that the source skips does not acknowledge the commits before it", async () => {
+  await b.sql("FLUSH STATUS");
+  const [row] = await b.sql("SELECT @@server_uuid uuid");
+  await b.run(1, pair.followAction); // The new connection tells the source to skip that GTID.
+  const client = await a.connect(LAB_SECRETS.app);
+  await client.query("INSERT INTO app.t VALUES (1)");
+  const pid = await b.pid();
+  process.kill(pid, "SIGSTOP");
+  await waitUntilStopped(pid);
+  const isWaiting = (pattern: RegExp) => async () =>
+    (await a.sql("SHOW PROCESSLIST")).some(
+      ({ State, Info }) => /semi-sync ACK|handler commit/.test(String(State)) && pattern.test(String(Info)),
+    );
+  let answered = false;
+  const commit = client.query("INSERT INTO app.t VALUES (2)").then(() => (answered = true));
+  await waitUntil("the waiting commit", isWaiting(/app\.t/));
+  const empty = a.run(1, { name: "commitEmpty", gtids: `${row?.["uuid"]}:1` });
+  await waitUntil("the waiting empty transaction", isWaiting(/^COMMIT/));
+  await sleep(500);
+  expect(answered).toBe(false);
+  process.kill(pid, "SIGCONT");
+  await Promise.all([commit, empty]);
+});
+
+test("I1: a replica whose applier has failed keeps its relay log and acknowledges after each change of source", async () => {
+  await a.sql("CREATE TABLE app.shift (ts TIMESTAMP PRIMARY KEY, CHECK (HOUR(ts) = 12))");
+  const client = await a.connect(LAB_SECRETS.app);
+  for (const sql of [
+    "SET time_zone = '-08:00'",
+    "BEGIN",
+    "INSERT INTO app.t VALUES (0)",
+    "INSERT INTO app.shift VALUES ('2026-03-01 12:00')",
+    "COMMIT",
+  ])
+    await client.query(sql);
+  await waitUntil("the applier's error", () => b.mysql.snapshot().applierError !== undefined);
+  const [before] = await b.sql("SHOW REPLICA STATUS");
+  for (let id = 1; id <= 10; id++) {
+    await waitUntil(
+      "the stopped applier",
+      async () => (await b.sql("SHOW REPLICA STATUS"))[0]?.["Replica_SQL_Running"] === "No",
+    );
+    await b.run(1, pair.followAction);
+    await client.query(`INSERT INTO app.t VALUES (${id})`);
+    expect(b.mysql.snapshot().applierError).toMatch(/3819.* on table app\.shift$/);
+  }
+  // A purge would have removed the transactions that were already applied from this set.
+  const [after] = await b.sql("SHOW REPLICA STATUS");
+  expect(
+    await b.sql(
+      `SELECT GTID_SUBSET('${before?.["Retrieved_Gtid_Set"]}', '${after?.["Retrieved_Gtid_Set"]}') kept`,
+    ),
+  ).toEqual([{ kept: 1 }]);
+});
