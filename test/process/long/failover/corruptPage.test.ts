@@ -82,8 +82,8 @@ const waitForOutOfService = (member: LoopbackInstance): Promise<unknown> =>
     return !ready && phase.startsWith("its data is corrupt") && /offline/.test(outcome ?? "");
   });
 
-/** Purged binary logs make the stopped member clone over its data. The first of `others` is the primary. */
-async function forceClone(member: LoopbackInstance, others: readonly LoopbackInstance[]): Promise<void> {
+/** Purged binary logs make a stopped member clone over its data. The first of `others` is the primary. */
+async function purgeMissedLogs(others: readonly LoopbackInstance[]): Promise<void> {
   await others[0]?.sql("CREATE TABLE app.missed (id INT PRIMARY KEY)");
   for (const other of others)
     await waitUntil("the purge", async () => {
@@ -92,7 +92,6 @@ async function forceClone(member: LoopbackInstance, others: readonly LoopbackIns
       await other.sql("PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY");
       return (await other.sql("SHOW BINARY LOGS")).length === 1;
     });
-  await member.start();
 }
 
 /** Marks two of three members, clones the third from them, and repairs all by dropping the table. */
@@ -102,15 +101,19 @@ async function expectInheritedMark(cluster: LoopbackCluster): Promise<void> {
   for (const donor of [first, second]) await damage(cluster, donor);
   if ((await cluster.waitForPrimary()) !== first) await switchOverTo(cluster, first);
   await recipient.terminate();
+  await purgeMissedLogs([first, second]);
   for (const donor of [second, first]) {
     await readPageInBackground(donor);
     await waitForCorruption(donor);
   }
-  await forceClone(recipient, [first, second]);
+  await recipient.start();
   await waitForCorruption(recipient);
   await waitForOutOfService(recipient);
   expect(readFileSync(recipient.logFile, "utf8")).not.toContain("MY-011906");
-  await first.sql(`DROP TABLE ${TABLE}`);
+  // The primary may have handed over before it learned that no member is intact.
+  await waitUntil("the table to be dropped", () =>
+    Promise.any(cluster.instances.map((member) => member.sql(`DROP TABLE ${TABLE}`))),
+  );
   await cluster.waitForPrimary();
   expect((await recipient.status()).corruption).toBeUndefined();
 }
@@ -205,7 +208,8 @@ test("a corrupt primary hands over if failover is automatic, rejects clients, lo
   await cluster.waitForPrimary({ ready: 2 });
 
   await victim.kill();
-  await forceClone(victim, [survivor]);
+  await purgeMissedLogs([survivor]);
+  await victim.start();
   await cluster.waitForPrimary();
   expect((await victim.status()).corruption).toBeUndefined();
   expect(await victim.sql(buildVictimScanSql(TABLE))).toEqual([{ bytes: "900000" }]);
@@ -288,7 +292,8 @@ test("a failed backup marks only the member that stores the page, and a clone us
 
   // The leader offers the intact replica.
   await victim.kill();
-  await forceClone(victim, [primary]);
+  await purgeMissedLogs([primary]);
+  await victim.start();
   await cluster.waitForPrimary();
   const [clone] = await victim.sql("SELECT source FROM performance_schema.clone_status");
   expect(clone?.["source"]).toContain(primary.host);
