@@ -76,11 +76,15 @@ const ON_CHANNEL = `FOR CHANNEL '${SITE_CHANNEL_NAME}'`;
 export const SELECT_LAST_RECEIVED_COMMIT_TIME_SQL = `SELECT UNIX_TIMESTAMP(last_queued_transaction_immediate_commit_timestamp) seconds FROM performance_schema.replication_connection_status WHERE channel_name = '${SITE_CHANNEL_NAME}'`;
 
 /** The earliest transaction that failed. Error 3030 only follows another failure, and 3898 is a warning. */
-export const READ_WORKER_ERROR = `SELECT w.last_error_number errno, w.last_error_message message, e.error_name symbol
+export const buildWorkerErrorQuery = (
+  channel: string,
+): string => `SELECT w.last_error_number errno, w.last_error_message message, e.error_name symbol
   FROM performance_schema.replication_applier_status_by_worker w
   LEFT JOIN performance_schema.events_errors_summary_global_by_error e ON e.error_number = w.last_error_number
-  WHERE w.channel_name = '${SITE_CHANNEL_NAME}' AND w.last_error_number <> 0
+  WHERE w.channel_name = ${quoteString(channel)} AND w.last_error_number <> 0
   ORDER BY w.last_error_number IN (3030, 3898), SUBSTRING_INDEX(w.applying_transaction, ':', -1) + 0 LIMIT 1`;
+
+export const READ_WORKER_ERROR = buildWorkerErrorQuery(SITE_CHANNEL_NAME);
 
 /** Deleting the relay log loses nothing, because the link resends what was not applied. */
 export const REMOVE_SITE_CHANNEL_SQL = [

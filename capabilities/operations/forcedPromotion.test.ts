@@ -61,6 +61,29 @@ describe("a forced promotion", () => {
     await harness.reconcileTimes(2);
   }
 
+  const description = "a row lock held by connection 7 (user app), which is idle";
+  const RESTORE = "restore shop -n retail --from-source";
+
+  test.each<[string, Partial<SiteReplicationStatus>, string]>([
+    [
+      "a reader",
+      { blocker: { waiting: 1, description, killableId: 7 } },
+      "kill shop -n retail --instance=shop-0 --id=7",
+    ],
+    [
+      "an unknown lock holder",
+      { blocker: { waiting: 1, description } },
+      "sessions shop -n retail --instance=shop-0",
+    ],
+    ["a stopped applier", { problem: "error 1062", hasApplierError: true }, RESTORE],
+    ["purged binary logs", { problem: "error 1236", isSourcePurged: true }, RESTORE],
+    ["a lost source", { problem: "error 2003" }, "promote shop -n retail --forced"],
+  ])("is preceded by a status with the command for %s", async (_, status, command) => {
+    reportSiteStatus({ ...SILENT, ...status });
+    await harness.reconcileTimes(2);
+    expect(harness.condition("Replicating").message).toContain(`"kubectl porpoise ${command}"`);
+  });
+
   function expectNothingDone(result: RegExp): void {
     expect(harness.status("act")).toMatchObject({ phase: "Failed", result: expect.stringMatching(result) });
     expect(readForcedDemotion(east())).toBeUndefined();

@@ -19,6 +19,7 @@ import {
 } from "../../../api/mysql/events";
 import { parseGtidSet, type GtidSet } from "../../../api/mysql/gtid";
 import type { BinlogKeyLookup } from "../../binlog/encrypted";
+import { areHarmlessStatements } from "../../binlog/harmlessStatements";
 import type { BinlogRange } from "../../binlog/locate";
 import { openBinlogReader } from "../../binlog/scan";
 import type { SqlRow } from "../../mysqld/connections/session";
@@ -155,6 +156,7 @@ export class RollbackPlanner {
   /** Reports only the statement's first keywords, because the rest may contain values or a password hash. */
   private onStatement(text: string): void {
     if (NO_OP_STATEMENT.test(text) || isInternalAccountStatement(text, this.context.accounts)) return;
+    if (areHarmlessStatements([text])) return;
     const [keywords = "another statement"] = /^[a-z]+(\s+[a-z]+\b(?!'))?/i.exec(text) ?? [];
     this.recordBlocker(keywords.toUpperCase());
   }

@@ -1,8 +1,9 @@
 /** Helpers for tests of replica clusters. */
+import { load } from "js-yaml";
 import { expect } from "vitest";
 import { resourceNames } from "../../../api/kinds/names";
 import { partitionPod, healPodPartitions } from "../../../sandbox/faults";
-import { getKubectlTarget, kubectl } from "../../../sandbox/kube";
+import { applyManifests, getKubectlTarget, kubectl } from "../../../sandbox/kube";
 import { readApplicationCredentials } from "../../kit/clients/access";
 import {
   isDataConsistent,
@@ -87,6 +88,18 @@ export async function runPluginCommand(
   const { output, out, isDone } = await tryPluginCommand(ref, command, ...args);
   if (!isDone) throw new Error(`${command} ${ref.name}: ${output}`);
   return out;
+}
+
+/** Creates the cluster's link Secret as documented, and returns the `replicaOf` value that refers to it. */
+export async function linkToRemoteCluster(ref: ClusterRef) {
+  const secret = load(await runPluginCommand(ref, "link")) as { metadata: { name: string } };
+  await applyManifests([{ ...secret, metadata: { ...secret.metadata, namespace: E2E_NAMESPACE } }]);
+  const endpoints = [{ host: `${ref.name}-primary.${E2E_NAMESPACE}.svc` }];
+  return {
+    clusterId: (await readCluster(ref))?.status?.clusterId,
+    endpoints,
+    secretName: secret.metadata.name,
+  };
 }
 
 /**

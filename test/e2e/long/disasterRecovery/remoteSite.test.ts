@@ -2,9 +2,7 @@
  * Simulates separate Kubernetes clusters. A replica cluster knows only its source's ID, plus either an
  * address and a Secret, or a backup store.
  */
-import { load } from "js-yaml";
 import { afterAll, beforeAll, expect } from "vitest";
-import { applyManifests } from "../../../../sandbox/kube";
 import { applyCluster, deleteCluster } from "../../../kit/cluster/create";
 import { waitForHealthyCluster, readCluster, type ClusterRef } from "../../../kit/cluster/read";
 import {
@@ -17,6 +15,7 @@ import {
 import { readPrimaryStatus, patchClusterSpec } from "../../support/members";
 import { E2E_NAMESPACE, clusterTest, HEALTHY_TIMEOUT_MS } from "../../support/sharedCluster";
 import {
+  linkToRemoteCluster,
   waitUntilReplicating,
   switchWritableSite,
   runPluginCommand,
@@ -31,22 +30,14 @@ const STORES = [{ name: "shared", pvc: { claimName: "far-store" } }];
 
 const readClusterId = async (ref: ClusterRef) => (await readCluster(ref))?.status?.clusterId;
 
-/** Creates the cluster's link Secret as documented, and returns the `replicaOf` value that refers to it. */
-async function linkTo(ref: ClusterRef) {
-  const secret = load(await runPluginCommand(ref, "link")) as { metadata: { name: string } };
-  await applyManifests([{ ...secret, metadata: { ...secret.metadata, namespace: E2E_NAMESPACE } }]);
-  const endpoints = [{ host: `${ref.name}-primary.${E2E_NAMESPACE}.svc` }];
-  return { clusterId: await readClusterId(ref), endpoints, secretName: secret.metadata.name };
-}
-
 beforeAll(async () => {
   await createBackupClaim("far-store");
   await applyCluster(HERE, { instances: 1, backup: { stores: STORES, archive: { interval: "5s" } } });
   await waitForHealthyCluster(HERE, { deadlineMs: HEALTHY_TIMEOUT_MS, instances: 1 });
   await queryPrimary(HERE, "CREATE TABLE notes (id INT PRIMARY KEY)");
-  await applyCluster(THERE, { instances: 1, replicaOf: await linkTo(HERE) });
+  await applyCluster(THERE, { instances: 1, replicaOf: await linkToRemoteCluster(HERE) });
   await waitUntilReplicating(THERE);
-  await patchClusterSpec(HERE, { replicaOf: await linkTo(THERE) });
+  await patchClusterSpec(HERE, { replicaOf: await linkToRemoteCluster(THERE) });
 }, 600_000);
 afterAll(async () => {
   await deleteBackup("far-first").catch(() => undefined);
