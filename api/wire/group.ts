@@ -32,6 +32,10 @@ export const GROUP_MEMBER_REPORT_SCHEMA = objectSchema({
   standing: enumSchema("down", "out", "joins", "in", "lost"),
   /** All transactions that the member has executed or received. Absent if unknown. */
   has: maybe(gtidSetSchema),
+  /** The transactions in `has` that the member logged outside a group and that changed no data. */
+  harmless: maybe(gtidSetSchema),
+  /** The member's relay log has a transaction that it cannot apply, so it can neither join nor bootstrap. */
+  cannotApply: trueOrAbsentSchema,
   /** The member has discarded its data in order to be cloned. */
   isCopying: trueOrAbsentSchema,
   /** The transactions purged from the member's binary logs. */

@@ -68,6 +68,7 @@ import { checkRedaction, corruptLoggedChanges, listAllTransactions } from "./tra
 import { checkCorruptedTablespace, corruptTablespace } from "./tablespaces";
 import { checkNamespacePolicy, POLICY_EXEMPTION_CORPUS } from "./namespacePolicy";
 import { checkTableName, TABLE_NAME_CORPUS } from "./tableNames";
+import { checkHarmlessStatement, HARMLESS_STATEMENT_CORPUS } from "./harmlessStatements";
 import { checkReplicatedStatement, REPLICATED_STATEMENT_CORPUS } from "./replicatedStatements";
 
 export interface FuzzTarget {
@@ -344,6 +345,7 @@ export const FUZZ_TARGETS: readonly FuzzTarget[] = [
   byteTarget("import-filter", IMPORT_FILTER_CORPUS, (file) =>
     assertChunkSizeIndependent((size) => checkImportFilter(file, () => splitIntoChunks(file, size))),
   ),
+  byteTarget("harmless-statements", HARMLESS_STATEMENT_CORPUS, checkHarmlessStatement),
   byteTarget("replicated-statements", REPLICATED_STATEMENT_CORPUS, checkReplicatedStatement),
   byteTarget("dump-sections", DUMP_SECTION_CORPUS, (file) =>
     assertChunkSizeIndependent((size) => listDumpSections(file, splitIntoChunks(file, size))),

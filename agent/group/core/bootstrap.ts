@@ -10,6 +10,7 @@ import {
   formatInstanceNames,
   findNewestGroup,
 } from "./reports";
+import { omitLocalGtids } from "./localTransactions";
 import type {
   GroupPeerReport,
   ReceivedGroupReport,
@@ -96,10 +97,22 @@ function selectBootstrapMember(
   wanted: DesiredGroupState,
 ): StableReport | { readonly reason: string } {
   const order = (id: MemberId): number => wanted.members.indexOf(getInstanceName(id));
-  const candidates = stable.filter(
-    ({ from, has }) => needed.includes(from) && stable.every((other) => containsAllGtids(has, other.has)),
-  );
-  const [best] = candidates.sort((a, b) => order(a.from) - order(b.from));
+  const listHolders = (getRequired: (other: StableReport) => GtidText): StableReport[] =>
+    stable
+      .filter(
+        ({ from, has }) =>
+          needed.includes(from) && stable.every((other) => containsAllGtids(has, getRequired(other))),
+      )
+      .sort((a, b) => order(a.from) - order(b.from));
+  // Agents up to 0.5.0 know only the first list, and must reach the same result if it is not empty.
+  const holders = [
+    ...listHolders(({ has }) => has),
+    ...(findNewestGroup(stable) ? listHolders(omitLocalGtids) : []),
+  ];
+  const candidates = holders.filter(({ cannotApply }) => cannotApply !== true);
+  const best = candidates.find(({ has }) => containsAllGtids(has, wanted.lastObservedGtids)) ?? candidates[0];
+  if (best === undefined && holders.length > 0)
+    return { reason: "cannot bootstrap the group because no member can apply all transactions" };
   if (best === undefined)
     return {
       reason: `cannot bootstrap the group because no member has all transactions: ${describeGtidDifferences(stable)}`,

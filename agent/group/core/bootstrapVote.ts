@@ -10,6 +10,7 @@ import {
   findNewestGroup,
   filterRecentReports,
 } from "./reports";
+import { omitLocalGtids } from "./localTransactions";
 import type { GroupPeerReport, ReceivedGroupReport, LastKnownGroup, MemberId, GroupTerm } from "./types";
 
 export interface GroupBootstrapVote {
@@ -45,8 +46,9 @@ export function decideBootstrapVote(
 
 function canVoteFor(self: GroupPeerReport, { asks, has, standing }: ReceivedGroupReport): boolean {
   if (asks === undefined || has === undefined || standing !== "out") return false;
+  const required = asks.since === undefined ? (self.has ?? "") : omitLocalGtids(self);
   // A request from an old term cannot bootstrap a group.
-  if (asks.term <= self.term || !containsAllGtids(has, self.has ?? "")) return false;
+  if (asks.term <= self.term || !containsAllGtids(has, required)) return false;
   // A candidate that does not know this member's last group has not requested the votes of that group's
   // members.
   const own = findNewestGroup([self]);

@@ -21,12 +21,15 @@ export function needsCloneToJoin(has: GtidText | undefined, donors: readonly Gro
 /**
  * Returns a member to clone instead of letting MySQL choose, which could pick a corrupt one. Returns undefined
  * if no member is corrupt. If all are, the donor must still be known, because the clone inherits its mark.
+ * A rebuild always names its donor: the member then clones outside the group, where its failure cannot cost
+ * the majority, and MySQL cannot fall back to the binary logs.
  */
 export function selectIntactDonor(
   members: readonly (Pick<GroupMemberReport, "from" | "primary"> & { readonly isCorrupt?: boolean })[],
+  { isRebuilt = false } = {},
 ): MemberId | undefined {
   const intact = members.filter(({ isCorrupt }) => isCorrupt !== true);
-  if (intact.length === members.length) return undefined;
+  if (intact.length === members.length && !isRebuilt) return undefined;
   const donors = intact.length > 0 ? intact : members;
   return (donors.find(({ from, primary }) => from !== primary) ?? donors[0])?.from;
 }

@@ -7,6 +7,7 @@ import {
   filterRecentReports,
 } from "./reports";
 import { decideGroupBootstrap, buildWaitAction } from "./bootstrap";
+import { omitHarmlessGtids } from "./localTransactions";
 import type { GroupPeerReport, ReceivedGroupReport, GroupAction, DesiredGroupState } from "./types";
 
 export interface GroupDecisionInput {
@@ -126,7 +127,7 @@ function joinOrBootstrap(
  * block the group.
  */
 function joinOrWait(self: GroupPeerReport, inside: readonly ReceivedGroupReport[]): GroupAction {
-  const has = self.has ?? "";
+  const has = omitHarmlessGtids(self);
   if (!inside.some((other) => containsAllGtids(other.has ?? "", has))) {
     const [one] = inside;
     const more = formatMissingGtids(one?.has ?? "", has);
@@ -134,6 +135,11 @@ function joinOrWait(self: GroupPeerReport, inside: readonly ReceivedGroupReport[
       `diverged: has errant transactions ${more}; staying out of the group to preserve them`,
     );
   }
+  if (self.cannotApply) return buildWaitAction("staying out of the group until it is rebuilt");
+  if (!inside.some((other) => containsAllGtids(other.has ?? "", self.has ?? "")))
+    return buildWaitAction(
+      "waiting for the primary to record statements that changed no data, such as FLUSH",
+    );
   const isListed = inside.some(({ lists = [] }) =>
     lists.some((id) => getInstanceName(id) === getInstanceName(self.from)),
   );

@@ -22,12 +22,19 @@ export function deriveDesiredGroupCluster(
     isMultiPrimary: intent.writers !== undefined,
     routesWritersToAll: intent.writers === "all",
     readOnly: intent.readOnly === true,
+    isRebuilding: intent.rebuilding?.includes(getInstanceName(durable.memberId)) === true,
   };
   // After a recovery or in-place restore, the controller learns the new cluster ID only from its first
   // primary.
   if (durable.formerClusterIds.includes(clusterId)) {
     const alone = { members: [getInstanceName(durable.memberId)], stopped: false, lastObservedGtids: "" };
-    return { ...desired, ...alone, clusterId: durable.clusterId, formerClusterIds: durable.formerClusterIds };
+    return {
+      ...desired,
+      ...alone,
+      isSoleSurvivor: true,
+      clusterId: durable.clusterId,
+      formerClusterIds: durable.formerClusterIds,
+    };
   }
   // The members of the old cluster may still form a group, which must never open again.
   return formerClusterIds.includes(durable.clusterId) ? { ...desired, members: [] } : desired;

@@ -1,11 +1,13 @@
 /** Executes the actions that agent/group/core decides on, one at a time. */
 import { isDeepStrictEqual } from "node:util";
+import { listFirstGtids, type GtidText } from "../../../api/mysql/gtid";
 import { SITE_PHASE } from "../../../api/wire/site";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import { computeBackoffMs } from "../../../utils/backoff";
 import { buildBootstrapVote } from "../core/bootstrapVote";
 import { needsCloneToJoin, selectIntactDonor } from "../core/cloneDecision";
-import { filterRecentReports } from "../core/reports";
+import { findGtidsToAdopt } from "../core/localTransactions";
+import { containsAllGtids, filterRecentReports } from "../core/reports";
 import type { GroupAction } from "../core/types";
 import { computeAutoIncrementOffset } from "../core/multiPrimary";
 import type { MultiPrimarySettings } from "../mysqld/port";
@@ -19,6 +21,9 @@ import { listSuccessors } from "./switchoverTarget";
 const RETRY_BACKOFF = { initialMs: 1_000, maxMs: 30_000 } as const;
 /** An election within this time after an announced switchover is reported as a switchover, not a failover. */
 const SWITCHOVER_WINDOW_MS = 15_000;
+/** A member counts towards the majority while it retries distributed recovery, so it does so rarely. */
+const FAILED_RECOVERY_RETRY_MS = 300_000;
+const EMPTY_TRANSACTIONS_PER_STEP = 20;
 
 export class GroupActionExecutor {
   private runningStep: Promise<void> | undefined;
@@ -27,6 +32,11 @@ export class GroupActionExecutor {
   private bootstrapCause: "bootstrap" | "restart" | undefined;
   /** When clients were last disconnected for a promotion. It is infinite while that is in progress. */
   private disconnectedAt = -Infinity;
+  /** The received GTIDs when the relay log was last applied outside the group without an error. */
+  private checkedBacklog: GtidText | undefined;
+  private recoveryRetryAt = -Infinity;
+  /** This agent joined without data, and the member has not been online since. */
+  private isReplayingHistory = false;
 
   constructor(private readonly store: GroupStateStore) {}
 
@@ -101,6 +111,32 @@ export class GroupActionExecutor {
     });
   }
 
+  /** Starts the step, if any, that the applier needs before the member may join or bootstrap a group. */
+  repairApplier({ isSoleSurvivor }: DesiredGroupCluster): void {
+    const { observation, durable, applierError, backlogErrno } = this.store.state;
+    if (observation?.memberState === "in") this.isReplayingHistory = false;
+    if (observation === undefined || durable.cloning) return;
+    // Such a member has never served, and has only what it copied from the group.
+    if (applierError !== undefined && (this.isReplayingHistory || durable.config === undefined))
+      return this.attempt("leave", async () => {
+        await this.leave();
+        await this.store.save({ cloning: true, abstain: false });
+      });
+    const { memberState, executed, received } = observation;
+    if (memberState !== "out" || received === this.checkedBacklog || containsAllGtids(executed, received))
+      return;
+    if (isSoleSurvivor && backlogErrno !== undefined)
+      this.attempt("discard the relay log", () => this.store.ports.mysqld.discardBacklog());
+    else this.attempt(GROUP_STEP.applyBacklog, () => this.applyBacklog(received));
+  }
+
+  private async applyBacklog(received: GtidText): Promise<void> {
+    const backlogErrno = await this.store.ports.mysqld.applyBacklog();
+    this.store.set({ backlogErrno });
+    if (backlogErrno !== undefined) throw new Error(`the applier failed with error ${backlogErrno}`);
+    this.checkedBacklog = received;
+  }
+
   async execute(action: GroupAction, desired: DesiredGroupCluster): Promise<void> {
     const { store } = this;
     switch (action.do) {
@@ -112,9 +148,7 @@ export class GroupActionExecutor {
       case "bootstrap":
         return this.attempt(GROUP_STEP.bootstrap, () => this.bootstrapGroup(desired));
       case "join":
-        return this.hasObsoleteData
-          ? this.attempt(GROUP_STEP.deleteData, () => store.ports.mysqld.deleteData())
-          : this.attempt("join", () => this.join());
+        return this.startJoin(desired);
       case "leave":
         return this.attempt("leave", () => this.leave());
       case "close":
@@ -146,13 +180,27 @@ export class GroupActionExecutor {
     await ports.mysqld.bootstrapGroup(this.buildJoinSettings({ forceClone: false, isMultiPrimary }));
   }
 
-  private async join(): Promise<void> {
+  private startJoin(desired: DesiredGroupCluster): void {
+    const { state, ports } = this.store;
+    if (this.hasObsoleteData) return this.attempt(GROUP_STEP.deleteData, () => ports.mysqld.deleteData());
+    if (state.applierError !== undefined && ports.clock.now() < this.recoveryRetryAt) return;
+    this.attempt("join", async () => {
+      await this.join(desired);
+      if (state.applierError !== undefined)
+        this.recoveryRetryAt = ports.clock.now() + FAILED_RECOVERY_RETRY_MS;
+    });
+  }
+
+  private async join({ isRebuilding }: DesiredGroupCluster): Promise<void> {
     const { state, ports } = this.store;
     const recent = filterRecentReports(state.peerReports, ports.clock.now());
     const inside = recent.filter(({ standing }) => standing === "in");
-    const forceClone = needsCloneToJoin(buildGroupPeerReport(state).has, inside);
+    const { has } = buildGroupPeerReport(state);
+    const isRebuilt = isRebuilding && (has ?? "") === "";
+    const forceClone = isRebuilt || needsCloneToJoin(has, inside);
+    this.isReplayingHistory ||= has === "";
     this.bootstrapCause = undefined;
-    const donor = forceClone ? selectIntactDonor(inside) : undefined;
+    const donor = forceClone ? selectIntactDonor(inside, { isRebuilt }) : undefined;
     await this.store.save({ ...this.store.getClusterIdToAdopt(), cloning: forceClone, abstain: false });
     if (donor !== undefined) return ports.mysqld.cloneFrom(donor); // The member joins after the restart.
     const isMultiPrimary = inside.some(({ isMulti }) => isMulti);
@@ -261,15 +309,35 @@ export class GroupActionExecutor {
   }
 
   private keepLeading(writerSettings: MultiPrimarySettings | undefined, desired: DesiredGroupCluster): void {
-    const { isMultiPrimary } = desired;
     const { observation, clientAdmission } = this.store.state;
     const { mysqld } = this.store.ports;
     const currentOffset = clientAdmission?.writerSettings?.autoIncrementOffset;
-    if (currentOffset !== writerSettings?.autoIncrementOffset || observation?.offline === true)
+    // A replica cluster's promotion keeps readers out on purpose, and readmits them itself.
+    const isClosedByMistake =
+      observation?.offline === true && mysqld.snapshot().site?.rejectsClients !== true;
+    if (currentOffset !== writerSettings?.autoIncrementOffset || isClosedByMistake)
       return this.attempt("reopen", async () => {
         await mysqld.reopen(writerSettings);
         this.store.set({ clientAdmission: { writerSettings } });
       });
+    this.adoptHarmlessGtids();
+    if (this.isIdle) this.reconcileMode(desired);
+  }
+
+  private adoptHarmlessGtids(): void {
+    const { state, ports } = this.store;
+    const peers = filterRecentReports(state.peerReports, ports.clock.now());
+    const gtids = listFirstGtids(
+      findGtidsToAdopt(state.observation?.received ?? "", peers),
+      EMPTY_TRANSACTIONS_PER_STEP,
+    );
+    if (gtids.length > 0)
+      this.attempt("commit empty transactions", () => ports.mysqld.commitEmptyTransactions(gtids));
+  }
+
+  private reconcileMode({ isMultiPrimary }: DesiredGroupCluster): void {
+    const { observation } = this.store.state;
+    const { mysqld } = this.store.ports;
     // Only a single primary can be kept read-only for another site.
     if (isMultiPrimary && this.isClosedForOtherSite()) return;
     // MySQL rejects a mode change while a member is joining or unreachable.

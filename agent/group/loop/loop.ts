@@ -17,6 +17,7 @@ import {
   isGroupLeader,
   getLastKnownGroup,
   findMemberByServerUuid,
+  trackApplierError,
   type GroupMemberState,
 } from "./state";
 import { selectGroupSwitchoverTarget, shouldWaitForSuccessor } from "./switchoverTarget";
@@ -173,6 +174,8 @@ export class GroupMemberLoop {
       await this.ports.mysqld.abortJoin();
     if (this.state.isShuttingDown || desired === undefined || !isIdle || !this.executor.isIdle) return;
     if (this.state.mysqld === "down") return this.executor.startMysqld();
+    this.executor.repairApplier(desired);
+    if (!this.executor.isIdle) return;
     const lastAction = this.decide(desired);
     if (JSON.stringify(lastAction) !== JSON.stringify(this.state.lastAction)) this.store.set({ lastAction });
     await this.executor.execute(lastAction, desired);
@@ -196,7 +199,15 @@ export class GroupMemberLoop {
     const isElected = isAwaitingPromotion({ ...this.state, observation, lagMs }, clock.now());
     const electedAt = isElected ? (this.state.electedAt ?? clock.now()) : undefined;
     const isCorrupt = corruption !== undefined;
-    this.store.set({ observation, isOutdated, lagMs, lagCause, electedAt, isCorrupt });
+    this.store.set({
+      observation,
+      isOutdated,
+      lagMs,
+      lagCause,
+      electedAt,
+      isCorrupt,
+      ...trackApplierError(this.state, observation),
+    });
     // This applies only to a sole first member. In a larger group, account changes wait until no member is
     // joining.
     const isReady = this.state.leadership === "open" && needsAccountProvisioning !== true;

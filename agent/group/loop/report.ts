@@ -1,6 +1,7 @@
 /** Builds the status that a group member reports to users and the controller. */
 import { getInstanceName } from "../../../api/kinds/names";
 import type { PeerStatus } from "../../../api/wire/memberStatus";
+import { omitHarmlessGtids } from "../core/localTransactions";
 import { containsAllGtids, formatMissingGtids, filterRecentReports } from "../core/reports";
 import type { DesiredGroupCluster } from "./stateStore";
 import type { TopologyStatusReport } from "../../topology/member";
@@ -17,11 +18,18 @@ import {
 export interface GroupStatusInput {
   readonly state: GroupMemberState;
   readonly desired?: DesiredGroupCluster;
+  /** The member is a primary that accepts no writes from clients. */
+  readonly isReadOnly?: boolean;
   /** Monotonic time in milliseconds. */
   readonly now: number;
 }
 
-export function buildGroupStatusReport({ state, desired, now }: GroupStatusInput): TopologyStatusReport {
+export function buildGroupStatusReport({
+  state,
+  desired,
+  isReadOnly,
+  now,
+}: GroupStatusInput): TopologyStatusReport {
   const others = filterRecentReports(state.peerReports, now);
   const isLeader = isGroupLeader(state);
   const isDesired = ({ from }: ReceivedGroupMessage): boolean =>
@@ -33,13 +41,20 @@ export function buildGroupStatusReport({ state, desired, now }: GroupStatusInput
     peers: isLeader
       ? state.peerReports.filter(isDesired).map((other) => buildPeerStatus(other, now))
       : undefined,
-    phase: describeGroupPhase(state),
+    phase: describeGroupPhase(state, isReadOnly),
     cause: state.startError,
     mysqld: state.durable.cloning && state.observation?.memberState === "joins" ? "cloning" : state.mysqld,
     errant: findErrantGtids(state, others),
+    harmless: state.observation?.harmless,
+    applierError: describeApplierError(state),
     quorum: buildQuorumStatus(state),
   };
 }
+
+/** The error log names no transaction if, for example, the relay log is damaged. */
+const describeApplierError = ({ applierError, backlogErrno }: GroupMemberState): string | undefined =>
+  applierError?.message ??
+  (backlogErrno === undefined ? undefined : `the applier failed with error ${backlogErrno}`);
 
 function buildGroupSummary(
   state: GroupMemberState,
@@ -75,8 +90,9 @@ function findErrantGtids(
   const inside = others.filter(({ standing }) => standing === "in");
   const [one] = inside;
   if (observation?.memberState !== "out" || one === undefined || durable.cloning) return "";
-  if (inside.some(({ has = "" }) => containsAllGtids(has, observation.received))) return "";
-  return formatMissingGtids(one.has ?? "", observation.received);
+  const own = omitHarmlessGtids({ has: observation.received, harmless: observation.harmless });
+  if (inside.some(({ has = "" }) => containsAllGtids(has, own))) return "";
+  return formatMissingGtids(one.has ?? "", own);
 }
 
 function describeMissingMembers(
@@ -106,16 +122,20 @@ const buildPeerStatus = (
 });
 
 /** Describes what the member is doing or waiting for. */
-export function describeGroupPhase(state: GroupMemberState): string {
+export function describeGroupPhase(state: GroupMemberState, isReadOnly = false): string {
   const { runningStep, stepError, isShuttingDown, mysqld, startError } = state;
   if (state.awaitsSuccessor) return "the pod is terminating; serving until another member has caught up";
   if (isShuttingDown) return "leaving the group and shutting down";
   if (mysqld !== "running") return startError === undefined ? "starting mysqld" : `${startError}; retrying`;
-  if (stepError !== undefined) return `${describeMembership(state)}; retrying a failed step: ${stepError}`;
+  const applierError = describeApplierError(state);
+  if (applierError !== undefined)
+    return `replication stopped: ${applierError}; ${describeMembership(state, isReadOnly)}`;
+  if (stepError !== undefined)
+    return `${describeMembership(state, isReadOnly)}; retrying a failed step: ${stepError}`;
   const lag = describeLag(state);
   if (state.electedAt !== undefined && lag !== "")
-    return `elected by the group; applying its backlog before it accepts writes${lag}`;
-  return STEP_DESCRIPTIONS[runningStep ?? ""] ?? describeMembership(state);
+    return `elected by the group; applying its backlog before it accepts clients${lag}`;
+  return STEP_DESCRIPTIONS[runningStep ?? ""] ?? describeMembership(state, isReadOnly);
 }
 
 function describeLag({ lagMs, lagCause }: GroupMemberState): string {
@@ -128,16 +148,25 @@ const STEP_DESCRIPTIONS: Readonly<Record<string, string>> = {
   join: "joining the group and fetching missing transactions",
   [GROUP_STEP.deleteData]: "deleting obsolete data before a clone",
   "switch mode": "switching the group between single-primary and multi-primary mode",
+  [GROUP_STEP.applyBacklog]: "applying its relay log before it rejoins the group",
   leave: "leaving the group",
-  open: "elected by the group; opening for writes",
+  open: "elected by the group; opening to clients",
   [GROUP_STEP.switchover]: "switching over to another member; waiting for transactions to finish",
 };
 
-function describeMembership(state: GroupMemberState): string {
+const ACTION_DESCRIPTIONS = {
+  requestVotes: "requesting votes to bootstrap the group",
+  bootstrap: "bootstrapping the group",
+  join: "waiting to join the group",
+  open: "in a group without a primary",
+} as const;
+
+function describeMembership(state: GroupMemberState, isReadOnly: boolean): string {
   const { observation, lastAction, durable, leadership } = state;
   if (lastAction.do === "wait" || lastAction.do === "leave" || lastAction.do === "close")
     return lastAction.reason;
-  if (leadership === "open") return `primary in term ${durable.term}, open for writes`;
+  if (leadership === "open")
+    return `primary in term ${durable.term}, ${isReadOnly ? "read-only" : "open for writes"}`;
   const primary = findGroupLeader(state);
   if (observation?.memberState === "in" && primary !== undefined) {
     if (state.isCorrupt === true)
@@ -146,7 +175,5 @@ function describeMembership(state: GroupMemberState): string {
     const writes = acceptsClientWrites(state) ? ", accepting writes" : "";
     return `in the group with primary ${getInstanceName(primary)}${writes}${describeLag(state)}${offline}`;
   }
-  return lastAction.do === "requestVotes"
-    ? "requesting votes to bootstrap the group"
-    : "in a group without a primary";
+  return ACTION_DESCRIPTIONS[lastAction.do];
 }

@@ -1,10 +1,13 @@
 /** The state of a group member, and the report that it sends to its peers. */
+import { hasGtid, parseGtidSet } from "../../../api/mysql/gtid";
 import { GROUP_REPORT_TYPE, type GroupMemberReport } from "../../../api/wire/group";
 import type { FailoverRecord, MysqldState } from "../../../api/wire/memberStatus";
 import type { ReceivedGroupReport, LastKnownGroup, GroupAction, GroupBootstrapRequest } from "../core/types";
 import { selectMultiPrimaryLeader } from "../core/multiPrimary";
+import { containsAllGtids } from "../core/reports";
 import type { GroupObservation } from "../mysqld/observation";
 import type { MultiPrimarySettings } from "../mysqld/port";
+import type { ApplierError } from "../../replicaCluster/applierError";
 import type { AgentStateStore } from "../../store/store";
 import type { LeadershipStage } from "../../topology/member";
 
@@ -14,6 +17,7 @@ export const GROUP_STEP = {
   deleteData: "empty",
   switchover: "hand over",
   allowAgentWrites: "unseal",
+  applyBacklog: "apply the relay log",
 } as const;
 
 export type ReceivedGroupMessage = GroupMemberReport & ReceivedGroupReport;
@@ -44,11 +48,28 @@ export interface GroupMemberState {
   readonly isOutdated?: boolean;
   readonly isBusy?: boolean;
   readonly isCorrupt?: boolean;
+  /** It outlasts retries and restarts of mysqld (`trackApplierError`). */
+  readonly applierError?: ApplierError;
+  /** MySQL's error number, if the last attempt to apply the relay log outside the group failed. */
+  readonly backlogErrno?: number;
   readonly lagMs: number;
   /** The cause of the lag, as text that follows the member's name. */
   readonly lagCause?: string;
   readonly address: string;
   readonly node?: string;
+}
+
+/** Keeps the first error until the member gets past the failed transaction or gives up its data. */
+export function trackApplierError(
+  { applierError, backlogErrno, durable }: GroupMemberState,
+  { memberState, executed, received, applierError: observed }: GroupObservation,
+): Pick<GroupMemberState, "applierError" | "backlogErrno"> {
+  if (memberState === "in" || durable.cloning) return { applierError: undefined, backlogErrno: undefined };
+  const isPending = applierError?.gtid !== undefined && !hasGtid(parseGtidSet(executed), applierError.gtid);
+  return {
+    applierError: isPending ? applierError : observed,
+    backlogErrno: containsAllGtids(executed, received) ? undefined : backlogErrno,
+  };
 }
 
 export const getLastKnownGroup = ({ config }: AgentStateStore["durable"]): LastKnownGroup | undefined =>
@@ -133,7 +154,10 @@ function buildGroupFields(
   };
 }
 
-type ReportFlags = Pick<GroupMemberReport, "isOutdated" | "isBusy" | "isCopying" | "isCorrupt">;
+type ReportFlags = Pick<
+  GroupMemberReport,
+  "isOutdated" | "isBusy" | "isCopying" | "isCorrupt" | "cannotApply"
+>;
 
 /**
  * `abstain` means that the data was lost rather than discarded, so it may have had the only copy of the last
@@ -141,6 +165,7 @@ type ReportFlags = Pick<GroupMemberReport, "isOutdated" | "isBusy" | "isCopying"
  */
 const buildReportFlags = (state: GroupMemberState): ReportFlags => ({
   ...(state.isOutdated && { isOutdated: true }),
+  ...(state.backlogErrno !== undefined && { cannotApply: true }),
   ...(state.isCorrupt && { isCorrupt: true }),
   ...((state.isBusy || state.runningStep === "switch mode") && { isBusy: true }),
   ...(state.durable.cloning && !state.durable.abstain && { isCopying: true }),
@@ -158,6 +183,7 @@ export function buildGroupPeerReport(state: GroupMemberState): GroupMemberReport
     term: durable.term,
     standing,
     has: hasCompleteData ? observation?.received : undefined,
+    harmless: observation?.harmless,
     purged: observation?.purged,
     group: getLastKnownGroup(durable),
     ...buildGroupFields(state),

@@ -34,6 +34,10 @@ export interface DesiredGroupCluster extends DesiredGroupState {
   /** In multi-primary mode, the primary Service is meant to route to every member. */
   readonly routesWritersToAll: boolean;
   readonly readOnly: boolean;
+  /** This instance is being rebuilt, so an empty volume is always cloned. */
+  readonly isRebuilding: boolean;
+  /** An administrator has chosen this member's data for the cluster, and accepted the loss of the rest. */
+  readonly isSoleSurvivor?: true;
 }
 
 type Durable = GroupMemberState["durable"];

@@ -375,7 +375,7 @@ test("a switchover is recorded as one even if the new primary needs a long time 
   first.topology.close();
   await waitUntil("shop-1 is applying its backlog", () => second.disconnections > 0);
   expect(second.topology.report().phase).toBe(
-    "elected by the group; applying its backlog before it accepts writes, 30.0 s behind",
+    "elected by the group; applying its backlog before it accepts clients, 30.0 s behind",
   );
   await waitForGroupTime(second, 20_000);
   second.lagMs = 0;

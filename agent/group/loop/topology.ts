@@ -7,6 +7,7 @@ import { getInstanceName } from "../../../api/kinds/names";
 import { GROUP_MEMBER_REPORT_SCHEMA } from "../../../api/wire/group";
 import type { ClusterIntent } from "../../../api/wire/intent";
 import { parseWireMessage } from "../../../api/wire/schema";
+import { isReadOnlyPrimary } from "../../../api/wire/site";
 import { RemainingGracePeriod, type TerminationLimits } from "../../routing/drain/gracePeriod";
 import { computeAutoIncrementOffset } from "../core/multiPrimary";
 import type { GroupMysqldPort } from "../mysqld/port";
@@ -132,6 +133,7 @@ class GroupTopology implements ReplicationTopology {
     return buildGroupStatusReport({
       state: this.loop.state,
       desired: this.getDesiredState(),
+      isReadOnly: isReadOnlyPrimary(this.options.mysqld.snapshot()),
       now: this.options.clock.now(),
     });
   }

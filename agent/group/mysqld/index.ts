@@ -1,7 +1,8 @@
 /** Implements GroupMysqldPort for a real mysqld. */
 import { rm } from "node:fs/promises";
 import { getErrorMessage } from "../../../utils/errorMessage";
-import { parseGtidSet } from "../../../api/mysql/gtid";
+import { filterGtidSet, formatGtidSet, parseGtidSet, type GtidText } from "../../../api/mysql/gtid";
+import { findHarmlessGtids } from "../../binlog/harmless";
 import { WriteProbe } from "../../member/health/writeProbe";
 import {
   bootMysqld,
@@ -38,8 +39,10 @@ import { cloneFromGroupMember } from "../../raft/mysqld/actions/clone";
 import { drainPrimary } from "../../raft/mysqld/actions/quiesce";
 import { stopRemoteChannelForSwitchover } from "../../raft/mysqld/actions/remoteCluster";
 import { loadSiteDemotion, readSiteWriterRows, isReadOnlyBySiteRole } from "../../replicaCluster/rows";
+import { buildEmptyTransactionsSql } from "../../replicaCluster/sql";
 import { MYSQLD_RESTART_EXIT_CODE } from "../../supervisor/protocol";
 import type { LeadershipEpoch, MemberId } from "../../topology/member";
+import { APPLIER_ERRORS_QUERY, applyGroupBacklog, discardGroupBacklog, findApplierError } from "./applier";
 import {
   parseGroupObservation,
   parseLeaderRow,
@@ -183,9 +186,40 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
     const observation = { ...polled, waitsForLock: this.lagCause.waitsForLock };
     await this.watchClones(observation).catch(() => undefined);
     await this.usageSampler.sampleIfDue().catch(() => undefined); // The next poll tries again.
-    if (!observation.isMultiPrimary || observation.memberState !== "in") return observation;
+    if (observation.memberState !== "in") return { ...observation, ...(await this.observeOutsider(polled)) };
+    if (!observation.isMultiPrimary) return observation;
     this.leaderRow = await this.readLeaderRow("named", LEADER_ROW_TIMEOUT_MS).catch(() => this.leaderRow);
     return { ...observation, leaderRow: this.leaderRow };
+  }
+
+  private async observeOutsider({
+    memberState,
+    executed,
+    uuid,
+  }: GroupObservation): Promise<Pick<GroupObservation, "applierError" | "harmless">> {
+    const errors = await this.server
+      .session("observe")
+      .query(APPLIER_ERRORS_QUERY, QUERY_TIMEOUT_MS)
+      .catch(() => []);
+    const local = formatGtidSet(filterGtidSet(parseGtidSet(executed), (source) => source === uuid));
+    const harmless = memberState === "out" ? await findHarmlessGtids(this.server, local) : "";
+    return { applierError: findApplierError(errors, executed), harmless: harmless || undefined };
+  }
+
+  applyBacklog(): Promise<number | undefined> {
+    return applyGroupBacklog(this.server);
+  }
+
+  async discardBacklog(): Promise<void> {
+    await discardGroupBacklog(this.server, await this.observeGroup());
+  }
+
+  async commitEmptyTransactions(gtids: readonly GtidText[]): Promise<void> {
+    const session = this.server.session("emptyTransactions");
+    // After a failure, the connection would still own a GTID.
+    await session
+      .batch([EVENTUAL_CONSISTENCY_SQL, ...buildEmptyTransactionsSql(gtids)], QUERY_TIMEOUT_MS)
+      .finally(() => session.drop(new Error("the agent closed the session")));
   }
 
   /** Measures the clone that a joining member receives, and ends one that delays an elected member. */

@@ -3,6 +3,7 @@ import { formatGtidSet, parseGtidSet, unionGtidSets, type GtidText } from "../..
 import { buildGroupView, type GroupMemberRow, type GroupView } from "../core/view";
 import { stripGtidWhitespace } from "../../mysqld/server";
 import type { SqlRow } from "../../mysqld/connections/session";
+import type { ApplierError } from "../../replicaCluster/applierError";
 
 /** The replicated row that names the leader. */
 export interface GroupLeaderRow {
@@ -17,6 +18,10 @@ export interface GroupObservation extends GroupView {
   readonly leaderRow?: GroupLeaderRow;
   /** The applier has been waiting for a client's lock for several seconds. */
   readonly waitsForLock?: boolean;
+  /** The transaction at which the applier or distributed recovery has stopped. */
+  readonly applierError?: ApplierError;
+  /** Outside a group: the transactions with this server's UUID that changed no data. */
+  readonly harmless?: GtidText;
   readonly certificationQueueSize: number;
   readonly conflicts: number;
   /** MySQL's count of the group's membership changes. */

@@ -2,6 +2,7 @@
  * The interface to a mysqld that uses Group Replication. `agent/group/mysqld` has the only
  * implementation.
  */
+import type { GtidText } from "../../../api/mysql/gtid";
 import type { MemberMysqld } from "../../member/control";
 import type { LateWriterGate } from "../../mysqld/clients/lateWriters";
 import type { LeadershipEpoch, MemberId } from "../../topology/member";
@@ -42,6 +43,11 @@ export interface GroupMysqldPort extends MemberMysqld {
   observeGroup(): Promise<GroupObservation>;
   /** Checks whether the password that the member joined with was rotated some time ago. */
   isPasswordOutdated(): Promise<boolean>;
+  /** Applies the relay log outside the group. @returns MySQL's error number if the applier failed. */
+  applyBacklog(): Promise<number | undefined>;
+  /** Moves the transactions that are not applied from the relay log to `discarded/`. */
+  discardBacklog(): Promise<void>;
+  commitEmptyTransactions(gtids: readonly GtidText[]): Promise<void>;
   bootstrapGroup(joinSettings: GroupJoinSettings): Promise<void>;
   join(joinSettings: GroupJoinSettings): Promise<void>;
   /** Replaces the data with this member's, outside the group. mysqld exits whether or not that succeeds. */

@@ -21,6 +21,7 @@ const isHealthy = (simulation: GroupReplicationSimulation): boolean =>
 function maybeInjectFault(simulation: GroupReplicationSimulation, chance: RandomNumberSource): void {
   const node = simulation.nodes[Math.floor(chance() * simulation.nodes.length)];
   const what = chance();
+  if (node && what > 0.9) simulation.runFlushStatement(node);
   if (!node || what > 0.12) return;
   if (what < 0.03) simulation.kill(node);
   else if (what < 0.07) simulation.start(node);
@@ -67,3 +68,19 @@ test.each([3, 5])(
     expect(bootstraps).toBeGreaterThan(2 * SEEDS);
   },
 );
+
+test("members whose appliers stopped neither join nor bootstrap until they are rebuilt", () => {
+  const simulation = new GroupReplicationSimulation(3, createSeededRandom(1));
+  const broken = simulation.nodes.slice(0, 2);
+  run(simulation, 10_000, () => simulation.write());
+  run(simulation, 5_000);
+  for (const node of broken) simulation.stopApplier(node);
+  run(simulation, 5_000);
+  for (const node of simulation.nodes) simulation.kill(node);
+  for (const node of simulation.nodes) simulation.start(node);
+  run(simulation, 10_000);
+  expect(simulation.primary()).toBe(simulation.nodes[2]);
+  for (const node of broken) simulation.rebuild(node);
+  run(simulation, 10_000);
+  expect(isHealthy(simulation)).toBe(true);
+});

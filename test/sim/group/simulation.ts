@@ -3,7 +3,15 @@
  * client receives OK, its commit is in the memory of a majority but only on the primary's disk. Losing all
  * members can therefore leave the last commits on a single disk.
  */
-import { formatGtidSet, type GtidText } from "../../../api/mysql/gtid";
+import {
+  EMPTY_GTID_SET,
+  formatGtidSet,
+  parseGtidSet,
+  unionGtidSets,
+  containsGtidSet,
+  type GtidSet,
+  type GtidText,
+} from "../../../api/mysql/gtid";
 import { getInstanceName } from "../../../api/kinds/names";
 import {
   decideBootstrapVote,
@@ -12,6 +20,7 @@ import {
 } from "../../../agent/group/core/bootstrapVote";
 import { decideGroupAction } from "../../../agent/group/core/decide";
 import { computeLastGroup } from "../../../agent/group/core/lastGroup";
+import { findGtidsToAdopt } from "../../../agent/group/core/localTransactions";
 import type {
   GroupPeerReport,
   ReceivedGroupReport,
@@ -34,6 +43,7 @@ export interface SimulatedReplicationGroup {
   /** The members in the current view, including failed ones. */
   members: SimulatedGroupMember[];
   readonly log: Set<number>;
+  localGtids: GtidSet;
 }
 
 export class SimulatedGroupMember {
@@ -44,6 +54,12 @@ export class SimulatedGroupMember {
   disk = new Set<number>();
   /** Transactions that are agreed but not yet written. */
   memory = new Set<number>();
+  /** The number of FLUSH statements that the member has logged outside a group. */
+  flushes = 0;
+  /** The GTIDs of its own FLUSH statements, and those of others that it has received from a group. */
+  localGtids = EMPTY_GTID_SET;
+  /** The applier fails until the member is rebuilt. */
+  cannotApply = false;
   isUp = true;
   group: SimulatedReplicationGroup | undefined;
   joinsUntil = 0;
@@ -56,9 +72,19 @@ export class SimulatedGroupMember {
 
   constructor(readonly id: string) {}
 
+  get serverUuid(): string {
+    return `aaaaaaaa-0000-4000-8000-00000000000${this.id.at(-1)}`;
+  }
+
+  get harmless(): GtidText {
+    return this.flushes === 0 ? "" : `${this.serverUuid}:1-${this.flushes}`;
+  }
+
   get gtids(): GtidText {
     const all = [...this.disk, ...this.memory].sort((a, b) => a - b);
-    return formatGtidSet(new Map(all.length === 0 ? [] : [[UUID, toIntervals(all)]]));
+    return formatGtidSet(
+      unionGtidSets(this.localGtids, new Map(all.length === 0 ? [] : [[UUID, toIntervals(all)]])),
+    );
   }
 }
 
@@ -100,6 +126,27 @@ export class GroupReplicationSimulation {
 
   start(node: SimulatedGroupMember): void {
     node.isUp = true;
+  }
+
+  /** Inside a group, a FLUSH statement is an ordinary transaction. */
+  runFlushStatement(node: SimulatedGroupMember): void {
+    if (this.getMemberState(node) !== "out" || node.isCopying) return;
+    node.flushes += 1;
+    node.localGtids = unionGtidSets(node.localGtids, parseGtidSet(node.harmless));
+  }
+
+  /** The member keeps its relay log, and leaves the group cleanly. */
+  stopApplier(node: SimulatedGroupMember): void {
+    const { group } = node;
+    if (!group) return;
+    this.flush(node);
+    Object.assign(node, { cannotApply: true, group: undefined });
+    group.members = group.members.filter((one) => one !== node);
+    group.view += 1;
+  }
+
+  rebuild(node: SimulatedGroupMember): void {
+    Object.assign(node, { cannotApply: false, isCopying: true, disk: new Set(), memory: new Set() });
   }
 
   getMemberState(node: SimulatedGroupMember): GroupMembershipState {
@@ -149,8 +196,9 @@ export class GroupReplicationSimulation {
   }
 
   /** Delivers in total order, including missed transactions, which the other members still have in memory. */
-  private deliver(group: SimulatedReplicationGroup, { disk, memory }: SimulatedGroupMember): void {
-    for (const n of group.log) if (!disk.has(n)) memory.add(n);
+  private deliver(group: SimulatedReplicationGroup, node: SimulatedGroupMember): void {
+    for (const n of group.log) if (!node.disk.has(n)) node.memory.add(n);
+    node.localGtids = group.localGtids;
   }
 
   private flush({ disk, memory }: SimulatedGroupMember): void {
@@ -192,6 +240,9 @@ export class GroupReplicationSimulation {
       asks: node.asks,
       agreedTo: node.agreedTo,
       ...(node.isCopying ? { isCopying: true } : { has: node.gtids }),
+      ...(node.cannotApply && { cannotApply: true }),
+      serverUuid: node.serverUuid,
+      harmless: standing === "out" ? node.harmless : undefined,
       group: node.last,
       lists: inside?.members.map(({ id }) => id),
     };
@@ -234,6 +285,9 @@ export class GroupReplicationSimulation {
     const isExpelled = node.group !== undefined && !node.group.members.includes(node);
     node.lastAction = decideGroupAction({ ownReport, peerReports, desired, now, expelled: isExpelled });
     this.execute(node, node.lastAction);
+    const adopted = findGtidsToAdopt(ownReport.has ?? "", peerReports);
+    if (adopted.size > 0 && node.group && node === this.primary())
+      node.localGtids = node.group.localGtids = unionGtidSets(node.group.localGtids, adopted);
   }
 
   private persistVote(node: SimulatedGroupMember, { term, candidate, group }: GroupBootstrapVote): void {
@@ -245,6 +299,8 @@ export class GroupReplicationSimulation {
       this.persistVote(node, buildBootstrapVote(node.id, order.request.term));
       node.asks = order.request;
     }
+    if (node.cannotApply && (order.do === "bootstrap" || order.do === "join"))
+      throw new Error(`${node.id} tried to ${order.do} although its applier has stopped`);
     if (order.do === "bootstrap") this.bootstrap(node, order.term);
     if (order.do === "join") this.join(node);
     if (order.do === "leave") Object.assign(node, { group: undefined, memory: new Set() });
@@ -258,7 +314,13 @@ export class GroupReplicationSimulation {
       (one) => one !== node && ["in", "joins"].includes(this.getMemberState(one)),
     );
     if (other) throw new Error(`${node.id} bootstrapped a second group while ${other.id} was in one`);
-    node.group = { term, view: 1, members: [node], log: new Set([...node.disk, ...node.memory]) };
+    node.group = {
+      term,
+      view: 1,
+      members: [node],
+      localGtids: node.localGtids,
+      log: new Set([...node.disk, ...node.memory]),
+    };
     Object.assign(node, { asks: undefined, joinsUntil: this.now + 1_000, awaySince: undefined });
     this.bootstraps.push({ memberId: node.id, term });
     this.initialised = true;
@@ -268,6 +330,9 @@ export class GroupReplicationSimulation {
     const seed = this.nodes.find((one) => this.canReach(node, one) && this.getMemberState(one) === "in");
     if (!seed?.group || seed.group.members.includes(node)) return;
     const { group } = seed;
+    if (!node.isCopying && !containsGtidSet(group.localGtids, node.localGtids))
+      throw new Error(`${node.id} joined a group that has not recorded its FLUSH statements`);
+    node.localGtids = group.localGtids;
     // A member clones only after a long absence, when the others have flushed everything that it has.
     const isLongAway = [...node.disk].every((n) => seed.disk.has(n));
     if (node.isCopying || (isLongAway && this.random() < 0.3))

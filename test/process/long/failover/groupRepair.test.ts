@@ -1,0 +1,153 @@
+/** A Group Replication cluster gets back to three members after stopped appliers and local transactions. */
+import { readdir } from "node:fs/promises";
+import { join } from "node:path";
+import { expect } from "vitest";
+import type { QuorumRecoveryPlan } from "../../../../api/wire/recovery";
+import type { LoopbackCluster, LoopbackInstance } from "../../../kit/process/cluster";
+import { startGroupCluster, testInNamespace } from "../../../kit/process/groupCluster";
+import { waitUntil } from "../../../kit/waits";
+
+const POLL = { timeout: 90_000, interval: 250 };
+const APPLIER_ERROR = /^transaction \S+ failed with error 3819 on table app.shift$/;
+/** The appliers evaluate the constraint in another time zone. */
+const STOP_APPLIERS = [
+  "CREATE TABLE app.shift (id INT PRIMARY KEY, ts TIMESTAMP, CHECK (HOUR(ts) BETWEEN 9 AND 17))",
+  "SET time_zone = '-08:00'",
+  "BEGIN",
+  "INSERT INTO app.w VALUES ()",
+  "INSERT INTO app.shift VALUES (2, '2026-03-01 12:00')",
+  "COMMIT",
+];
+
+const expectStatus = (member: LoopbackInstance, status: object): Promise<void> =>
+  expect.poll(() => member.status(), POLL).toMatchObject(status);
+const expectPhase = (member: LoopbackInstance, text: string): Promise<void> =>
+  expectStatus(member, { phase: expect.stringContaining(text) });
+
+async function expectRows(members: readonly LoopbackInstance[], count: number): Promise<void> {
+  for (const member of members) {
+    await expectStatus(member, { ready: true, errant: "" });
+    await expect.poll(() => member.sql("SELECT id FROM app.w"), POLL).toHaveLength(count);
+    expect((await member.status()).applierError).toBeUndefined();
+  }
+}
+
+async function startGroup(writers?: "all") {
+  const { cluster, primary } = await startGroupCluster();
+  await cluster.putIntent({ initialised: true, writers });
+  await primary.sql("CREATE TABLE app.w (id SERIAL)");
+  await expectRows(cluster.instances, 0);
+  if (writers) await expectStatus(primary, { group: { writers: cluster.instances.map(({ name }) => name) } });
+  const [first = primary, second = primary] = cluster.instances.filter((one) => one !== primary);
+  return { cluster, primary, first, second };
+}
+
+async function stopAppliers(primary: LoopbackInstance, others: readonly LoopbackInstance[]): Promise<void> {
+  const connection = await primary.connectAsAgent();
+  for (const statement of STOP_APPLIERS) await connection.query(statement);
+  await connection.end();
+  for (const member of others) {
+    await expectPhase(member, "until it is rebuilt");
+    expect((await member.status()).applierError).toMatch(APPLIER_ERROR);
+  }
+}
+
+const sendIntent = ({ intent }: LoopbackCluster, member: LoopbackInstance): Promise<void> =>
+  waitUntil(
+    "the intent",
+    async () => (await member.requestAgent("PUT", "/v1/intent", intent)).status === 200,
+  );
+
+async function wipe(cluster: LoopbackCluster, member: LoopbackInstance): Promise<void> {
+  await member.wipe();
+  await sendIntent(cluster, member);
+}
+
+async function restart(cluster: LoopbackCluster, member: LoopbackInstance): Promise<void> {
+  await member.kill();
+  await member.start();
+  await sendIntent(cluster, member);
+}
+
+testInNamespace("members whose appliers stopped are cloned while the only primary serves", async () => {
+  const { cluster, primary, first, second } = await startGroup();
+  const { term } = await primary.status();
+  await stopAppliers(primary, [first, second]);
+  await restart(cluster, second);
+  await expectPhase(second, "until it is rebuilt");
+  expect((await second.status()).applierError).toMatch(APPLIER_ERROR);
+
+  await cluster.putIntent({ rebuilding: [first.name] });
+  await wipe(cluster, first);
+  await primary.sql("INSERT INTO app.w VALUES ()");
+  await expectRows([first], 2);
+  // This member is not being rebuilt, so it first replays the binary logs.
+  await wipe(cluster, second);
+  await expectRows(cluster.instances, 2);
+  expect(await primary.status()).toMatchObject({ role: "primary", term });
+});
+
+testInNamespace("a multi-primary group is rebuilt although its only member is killed meanwhile", async () => {
+  const { cluster, primary, first, second } = await startGroup("all");
+  await stopAppliers(primary, [first, second]);
+  await cluster.putIntent({ rebuilding: [first.name, second.name] });
+  await wipe(cluster, first);
+  const isDonor = async (): Promise<boolean> =>
+    (await primary.sql("SHOW PROCESSLIST")).some((row) => row["Command"] === "clone");
+  await waitUntil("the clone", isDonor, POLL.timeout);
+  await restart(cluster, primary);
+  await expectRows([primary], 1);
+  await wipe(cluster, second);
+  await expectRows(cluster.instances, 1);
+});
+
+testInNamespace("a group is recovered from a member whose applier stopped", async () => {
+  const { cluster, primary, first, second } = await startGroup();
+  await primary.sql("INSERT INTO app.w VALUES ()");
+  await stopAppliers(primary, [first, second]);
+  await Promise.all([primary.kill(), second.kill()]);
+  const recover = (body: object) => first.requestAgent("POST", "/v1/recover", body, 20_000);
+  const plan = await recover({ step: "plan" });
+  expect(plan).toMatchObject({ status: 200 });
+  const { token } = JSON.parse(plan.body) as QuorumRecoveryPlan;
+  expect(await recover({ step: "execute", token, acceptDataLoss: true })).toMatchObject({ status: 200 });
+  await expectRows([first], 1);
+  expect((await readdir(join(first.directory, "data/discarded"))).join()).toContain(".binlog");
+
+  const { clusterId } = await first.status();
+  await cluster.putIntent({ clusterId, formerClusterIds: [cluster.intent.clusterId] }, [first]);
+  await restart(cluster, second);
+  await expectRows([second], 1);
+});
+
+testInNamespace(
+  "FLUSH costs a group no member, and a diverged member does not block its bootstrap",
+  async () => {
+    const { cluster, primary, first, second } = await startGroup();
+    for (const member of [first, second]) await member.sql("FLUSH PRIVILEGES");
+    await primary.sql("INSERT INTO app.w VALUES ()");
+    await expectRows(cluster.instances, 1);
+
+    await cluster.putIntent({ stopped: true });
+    await Promise.all(cluster.instances.map((member) => restart(cluster, member)));
+    for (const member of cluster.instances) {
+      await expectPhase(member, "not bootstrapping");
+      await member.sql("FLUSH STATUS");
+    }
+    for (const sql of [
+      "SET GLOBAL super_read_only=OFF",
+      "INSERT INTO app.w VALUES ()",
+      "SET GLOBAL super_read_only=ON",
+    ])
+      await second.sql(sql);
+    const { serverUuid } = await second.status();
+    await cluster.putIntent({ stopped: undefined });
+    await expectRows([primary, first], 1);
+    expect(await first.sql("SELECT 1 FROM performance_schema.clone_status")).toEqual([]);
+    await expectStatus(second, { ready: false, errant: `${serverUuid}:2` });
+
+    await cluster.putIntent({ rebuilding: [second.name] });
+    await wipe(cluster, second);
+    await expectRows(cluster.instances, 1);
+  },
+);
