@@ -271,7 +271,9 @@ export class ReplicatingAgents extends FakeAgents {
     const { cluster } = this;
     this.lastRecovery = { survivor, voters: cluster.configuration.voters };
     survivor.formerClusterIds = [...survivor.formerClusterIds, survivor.clusterId!];
-    survivor.abstains = false;
+    // A group member drops the transactions that it cannot apply.
+    if (survivor.isApplierStopped) survivor.received = survivor.executed;
+    survivor.abstains = survivor.isApplierStopped = false;
     cluster.clusterId = clusterId;
     cluster.configuration = { term: ++cluster.term, version: 1, voters: [survivor.id], witnesses: [], k: 0 };
     inform(cluster, survivor);

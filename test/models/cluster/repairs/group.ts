@@ -32,6 +32,8 @@ function buildOutsideReport(member: Member): ReceivedGroupReport {
     term,
     standing: member.isFull ? "down" : "out",
     has: clone || member.isFull ? undefined : formatGtids(received, errant),
+    serverUuid: member.serverUuid,
+    cannotApply: member.isApplierStopped || undefined,
     isCopying: clone && true,
     group: configuration && {
       term: configuration.term,
@@ -74,7 +76,7 @@ function updateView(cluster: ClusterState): void {
   const founder = listResponsive(cluster).find(
     (one) => decideWithoutGroup(cluster, one).do === "requestVotes",
   );
-  if (!founder || founder.isApplierStopped) return;
+  if (!founder) return;
   // Whatever the founder has becomes the history of the group.
   founder.errant = "";
   cluster.view = [founder.id];

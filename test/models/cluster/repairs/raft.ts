@@ -210,18 +210,19 @@ function reportFollower(cluster: ClusterState, member: Member): Partial<MemberSt
 
 /** Mirrors agent/raft/loop/survivorState.ts. */
 function assessSurvivor(cluster: ClusterState, member: Member): ReturnType<Protocol["assessSurvivor"]> {
-  const { id, name, configuration } = member;
+  const { name, configuration } = member;
   const refuse = (reason: string) => ({ blocker: { reason: `${name} ${reason}` } });
   if (isWitness(member)) return refuse("is a witness and has no data");
   if (!configuration) return refuse("has not joined a cluster yet");
   if (member.clone) return refuse("has no usable data because its clone is incomplete");
   if (member.errant !== "") return refuse("has diverged");
+  if (member.isApplierStopped) return refuse("cannot apply its relay log");
   if (member.isFull) return refuse("does not run mysqld");
   if (findLeader(cluster))
     return {
       blocker: { code: "HasQuorum", reason: "the cluster has not lost its quorum and nothing is lost" },
     };
-  return configuration.voters.includes(id) ? {} : refuse("is not a voter and may be missing transactions");
+  return {};
 }
 
 export const RAFT: Protocol = {

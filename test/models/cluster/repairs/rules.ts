@@ -112,8 +112,11 @@ export class DataLedger {
       listMissing,
       targets.flatMap(({ received }) => received),
     );
-    // Nobody can know what an unreachable member of an asynchronous cluster holds.
-    const isUnknown = this.incident.topology === "async" && targets.some(({ isReachable }) => !isReachable);
+    // Nobody can know what an unreachable member holds if commits are asynchronous, or after a quorum recovery.
+    const isUnknown = targets.some(
+      ({ isReachable, clusterId }) =>
+        !isReachable && (this.incident.topology === "async" || clusterId !== this.cluster.clusterId),
+    );
     if (unique.length === 0 && !isUnknown && targets.every(({ errant }) => errant === ""))
       this.report("needless consent", "the rebuilt member has no data of its own");
     this.waive(unique);
