@@ -361,8 +361,9 @@ function assembleAgent(parts: MainDependencies): AgentApiDependencies & { readon
   rootBlocker.start();
   const about = { instance, version: env.version, bundleSha256, getBundleRejection: () => bundleRejection };
   const view = { ...about, publisher, certificates, mysql, intents, hostStats, sessions, rootBlocker, now };
+  const status = (): MemberStatus => collectMemberStatus({ ...view, topology });
   const metrics = createAgentMetrics({
-    status: () => collectMemberStatus({ ...view, topology }),
+    status,
     history: () => topology.history(),
     canCommit: () => topology.canCommit(),
     waitingCommits: () => mysql.snapshot().waitingCommits,
@@ -397,7 +398,7 @@ function assembleAgent(parts: MainDependencies): AgentApiDependencies & { readon
     hasAppliedCommits: (replica) => hasAppliedCommits(replica, terminationPorts.gtidsReader, now),
     now,
   });
-  const others = createAdminHandlers({ ...parts, topology, switchoverCheck });
+  const others = createAdminHandlers({ ...parts, topology, switchoverCheck }, status);
   return {
     ...view,
     topology,
@@ -414,6 +415,7 @@ function assembleAgent(parts: MainDependencies): AgentApiDependencies & { readon
 /** Covers the requests of an administrator or the controller that the topology does not handle. */
 function createAdminHandlers(
   parts: MainDependencies & Pick<AgentApiDependencies, "topology" | "switchoverCheck">,
+  getOwnStatus: () => MemberStatus,
 ): Pick<
   AgentApiDependencies,
   "recovery" | "agentUpgrade" | "inPlaceRestore" | "verification" | "statements"
@@ -425,6 +427,8 @@ function createAdminHandlers(
     statements,
     recovery: new QuorumRecoveryHandler({
       topology,
+      getOwnStatus,
+      getIntent: () => parts.intents.current(),
       fetchStatus: (instance) => fetchPeerStatus(peers, instance),
       auditLogFile: path.join(env.paths.agentState, "recoveries.jsonl"),
       log,

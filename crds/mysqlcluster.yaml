@@ -636,7 +636,7 @@ spec:
                       maxLength: 20
                       description: >-
                         Enables automatic replacement. A member gets a new volume and pod once its node has been lost
-                        for this time, or as soon as its data is corrupt. Its old volume is deleted. By default,
+                        for this time, or once its data is corrupt and a backup has verified a donor. Its old volume is deleted. By default,
                         members are replaced only on request. Not available with topology group.
                       x-kubernetes-validations:
                         - rule: self.matches('^[1-9][0-9]{0,3}(m|h)$')
@@ -3116,6 +3116,7 @@ spec:
                     voters: { type: integer, format: int32, description: "Number of voting members." }
                     needed: { type: integer, format: int32, description: "Number of votes required to elect a primary." }
                     alive: { type: integer, format: int32, description: "Number of reachable voting members." }
+                needsRecovery: { type: boolean, description: "True if there is no primary, and the members that respond cannot elect one." }
                 nextStep:
                   type: object
                   description: What to do next about members that do not recover automatically. Absent if there is nothing to do but wait.

@@ -1,3 +1,5 @@
+import { isMysqldStartDeferred } from "../raft/core";
+import { buildSampleMemberStatus } from "../../test/kit/controller/fakes";
 import { readFile } from "node:fs/promises";
 import * as path from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
@@ -44,10 +46,16 @@ describe("recovery from quorum loss", () => {
     };
     recovery = new QuorumRecoveryHandler({
       topology: createFakeRaftTopology(() => state, { now: () => SAMPLE_NOW_MS, post }),
+      getOwnStatus: () => {
+        const { memberId, clusterId, term, config: configuration } = state.durable;
+        const deferred = isMysqldStartDeferred(state) && ({ mysqld: "down", waitsForOthers: true } as const);
+        return buildSampleMemberStatus("x-0", { memberId, clusterId, term, configuration, ...deferred });
+      },
+      getIntent: () => undefined,
       fetchStatus: async (instance) => {
         const status = statuses[instance];
         if (status === undefined) throw new Error("no answer");
-        return status as MemberStatus;
+        return buildSampleMemberStatus(instance, status);
       },
       auditLogFile: path.join(directory, "recoveries.jsonl"),
       log: silentLog,

@@ -4,10 +4,12 @@
  * single-member cluster. It needs the plan's token, and the plan must still be accurate. Both steps are
  * logged on the volume.
  */
+import { buildElectorate, decideRecovery } from "../../api/plan/recovery";
 import { randomBytes, randomUUID, timingSafeEqual } from "node:crypto";
 import { appendFile } from "node:fs/promises";
 import { getErrorMessage } from "../../utils/errorMessage";
 import { getInstanceName } from "../../api/kinds/names";
+import type { ClusterIntent } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import {
   RECOVERY_PLAN_TTL_MS,
@@ -17,15 +19,15 @@ import {
   type RecoveryRejectionCode,
 } from "../../api/wire/recovery";
 import { parseWireMessage } from "../../api/wire/schema";
-import { computeElectionQuorum } from "../../api/plan/quorum";
-import { parseGtidSet, containsGtidSet } from "../../api/mysql/gtid";
 import { type AgentLogger } from "../runtime/log";
 import { sleep } from "../runtime/sleep";
-import type { LeadershipEpoch, MemberSummary, MemberId } from "../topology/member";
+import type { MemberSummary } from "../topology/member";
 import type { ReplicationTopology } from "../topology/topology";
 
 export interface QuorumRecoveryDependencies {
   readonly topology: Pick<ReplicationTopology, "member" | "recovery">;
+  readonly getOwnStatus: () => MemberStatus;
+  readonly getIntent: () => ClusterIntent | undefined;
   /** @throws if the member does not respond. */
   readonly fetchStatus: (instance: string) => Promise<MemberStatus>;
   /** Path of the audit log, a JSON Lines file on the data volume. */
@@ -102,16 +104,20 @@ export class QuorumRecoveryHandler {
     const { topology } = this.ports;
     const { blocker, waitsForOthers, needsAllMembers = false } = topology.recovery.getSurvivorState();
     if (blocker !== undefined && !waitsForOthers) return reject(blocker.reason, blocker.code);
-    const statuses = await this.queryVoters(topology.member());
-    const member = topology.member();
-    const voters = member.configuration?.voters ?? [];
-    const reachable = voters.filter((id) => id === member.id || statuses.has(id));
-    const missing = voters.filter((id) => !reachable.includes(id));
-    if (reachable.length >= computeElectionQuorum(voters.length) && !(needsAllMembers && missing.length > 0))
-      return reject(
-        `a majority of voters is reachable (${reachable.map(getInstanceName).join(", ")}), so no recovery is needed: the cluster elects a primary automatically and nothing is lost`,
-        "HasQuorum",
-      );
+    const intended = (this.ports.getIntent()?.members ?? []).flatMap(({ name, role }) =>
+      role === "learner" ? [] : name,
+    );
+    const others = await this.queryVoters(topology.member(), intended);
+    const own = this.ports.getOwnStatus();
+    const { lastEpoch: lastTerm, received, receivedEpoch } = topology.recovery.getSurvivorState();
+    const survivor = { ...own, received };
+    const electorate = buildElectorate(
+      survivor,
+      [survivor, ...others],
+      needsAllMembers ? intended.length : undefined,
+    );
+    const decision = decideRecovery({ ...electorate, survivor, receivedTerm: receivedEpoch });
+    if ("reason" in decision && decision.code === "HasQuorum") return reject(decision.reason, decision.code);
     if (blocker !== undefined) {
       topology.recovery.startDeferredMysqld();
       return reject(
@@ -119,40 +125,19 @@ export class QuorumRecoveryHandler {
         "MysqldStarting",
       );
     }
-    const stoppedMember = [...statuses.values()].find(({ waitsForOthers }) => waitsForOthers);
-    if (stoppedMember !== undefined)
-      return reject(
-        `${stoppedMember.name} may have more transactions but cannot report them while its mysqld is down: request a recovery plan there first`,
-        "MysqldStarting",
-      );
-    const { lastEpoch: lastTerm, received, receivedEpoch } = topology.recovery.getSurvivorState();
-    const memberAhead = findMemberAhead(received, statuses.values());
-    if (memberAhead !== undefined)
-      return reject(
-        `${memberAhead} has transactions that ${getInstanceName(member.id)} is missing: recover from ${memberAhead} instead`,
-      );
-    const unread = [...statuses.values()].filter(isGtidSetPending).map(({ name }) => name);
-    const warning =
-      unread.length === 0
-        ? ""
-        : `${unread.join(", ")} may have more transactions: wait until mysqld is running there. `;
-    const mayBeLost = warning + describePossibleLoss(member, receivedEpoch, missing);
-    return { term: member.epoch, lastTerm, received, reachable, missing, mayBeLost };
+    if ("reason" in decision) return reject(decision.reason, decision.code);
+    return { term: survivor.term, lastTerm, ...decision };
   }
 
-  /**
-   * Returns the voters that respond with the same member ID. An instance with a wiped volume is a different
-   * member.
-   */
-  private async queryVoters(member: MemberSummary): Promise<Map<MemberId, MemberStatus>> {
-    const others = (member.configuration?.voters ?? []).filter((id) => id !== member.id);
-    const statuses = new Map<MemberId, MemberStatus>();
-    const queries = others.map(async (id) => {
-      const status = await this.ports.fetchStatus(getInstanceName(id)).catch(() => undefined);
-      if (status?.memberId === id && status.clusterId === member.clusterId) statuses.set(id, status);
-    });
-    await Promise.all(queries);
-    return statuses;
+  private async queryVoters(
+    member: MemberSummary,
+    intended: readonly string[],
+  ): Promise<readonly MemberStatus[]> {
+    const names = (member.configuration?.voters ?? []).map(getInstanceName);
+    const queries = [...new Set([...names, ...intended])]
+      .filter((name) => name !== getInstanceName(member.id))
+      .map((name) => this.ports.fetchStatus(name).catch(() => undefined));
+    return (await Promise.all(queries)).filter((status) => status !== undefined);
   }
 
   /** Appends to the audit log. A failed write does not stop the recovery. */
@@ -171,41 +156,12 @@ export class QuorumRecoveryHandler {
   }
 }
 
-const PLAN_FIELDS = ["term", "lastTerm", "received", "reachable", "missing"] as const;
+const PLAN_FIELDS = ["term", "lastTerm", "received", "reachable", "missing", "mayBeLost"] as const;
 const reject = (reason: string, code: RecoveryRejectionCode = "NotPossible"): QuorumRecoveryRejection => ({
   status: 409,
   reason,
   code,
 });
-
-/** True if the member will soon report its GTID set, provided that mysqld starts. */
-const isGtidSetPending = ({ received, mysqld }: MemberStatus): boolean =>
-  received === undefined && (mysqld === "starting" || mysqld === "rewinding");
-
-function findMemberAhead(received: string, statuses: Iterable<MemberStatus>): string | undefined {
-  const receivedSet = parseGtidSet(received);
-  for (const status of statuses)
-    if (status.received !== undefined && !containsGtidSet(receivedSet, parseGtidSet(status.received)))
-      return status.name;
-  return undefined;
-}
-
-function describePossibleLoss(
-  { id, configuration }: MemberSummary,
-  receivedEpoch: LeadershipEpoch,
-  missing: readonly MemberId[],
-): string {
-  const k = configuration?.k ?? 0;
-  const missingNames = missing.map(getInstanceName).join(", ");
-  const acknowledged =
-    k >= missing.length
-      ? "including acknowledged commits if this member was not among those that acknowledged them"
-      : "including acknowledged commits";
-  return (
-    `Commits that exist only on ${missingNames}, ${acknowledged}. ${getInstanceName(id)} received transactions up to term ` +
-    `${receivedEpoch} and cannot know about later ones. The other members' data is discarded when they return.`
-  );
-}
 
 function equalsInConstantTime(a: string, b: string): boolean {
   const [left, right] = [Buffer.from(a), Buffer.from(b)];

@@ -117,7 +117,7 @@ export interface MySQLClusterSpecFailover {
   readonly durability?: "process" | "disk";
   /** What to do with a replica that has errant transactions. quarantine keeps it out of service until an administrator acts. rebuild clones it from another instance, provided that the errant transactions can be saved in /data/discarded and two other instances hold the data. Default: "quarantine". */
   readonly onDivergence?: "quarantine" | "rebuild";
-  /** Enables automatic replacement. A member gets a new volume and pod once its node has been lost for this time, or as soon as its data is corrupt. Its old volume is deleted. By default, members are replaced only on request. Not available with topology group. */
+  /** Enables automatic replacement. A member gets a new volume and pod once its node has been lost for this time, or once its data is corrupt and a backup has verified a donor. Its old volume is deleted. By default, members are replaced only on request. Not available with topology group. */
   readonly replaceAfter?: string;
   /** Makes each commit wait for an acknowledgement from outside the primary's zone, so that losing a zone loses no commit. While no other zone is available, preferred allows writes and required blocks them. Requires topology raft. */
   readonly zones?: "preferred" | "required";
@@ -1841,6 +1841,8 @@ export interface MySQLClusterStatus {
   readonly formerClusterIds?: readonly string[];
   /** State of the quorum. */
   readonly quorum?: MySQLClusterStatusQuorum;
+  /** True if there is no primary, and the members that respond cannot elect one. */
+  readonly needsRecovery?: boolean;
   /** What to do next about members that do not recover automatically. Absent if there is nothing to do but wait. */
   readonly nextStep?: MySQLClusterStatusNextStep;
   /** State of each member, as reported by its agent. */

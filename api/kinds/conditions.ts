@@ -199,3 +199,26 @@ function isSameCondition(a: StatusCondition, b: StatusCondition): boolean {
     a.observedGeneration === b.observedGeneration
   );
 }
+
+const MEMBER_REASONS: readonly string[] = [
+  "NoPrimary",
+  "NoQuorum",
+  "NoSpareVoter",
+  "Broken",
+  "Diverged",
+  "Corrupt",
+  "Full",
+  "StartupFailed",
+];
+
+/** Whether `status.nextStep` is the remedy for a condition. Stalled is Broken only for a replica cluster's link. */
+export const isAboutMembers = ({
+  type,
+  reason,
+}: {
+  readonly type: string;
+  readonly reason: string;
+}): boolean => MEMBER_REASONS.includes(reason) && !(type === "Stalled" && reason === "Broken");
+
+/** Separates a condition's own message from the `status.nextStep` that is appended to it. */
+export const NEXT_STEP_INTRODUCTION = " Next step: ";

@@ -2,6 +2,7 @@
  * The one assessment of what each member can do (ADR 0100). The controller derives it from the agents' reports
  * and publishes it in `status.members`, from where admission and the plugin read it. Pure.
  */
+import { computeElectionQuorum, countRequiredAcks } from "./quorum";
 import { readFencedInstances } from "../kinds/fences";
 import { listDeclaredMembers, type MemberKind } from "../kinds/members";
 import type { MySQLCluster, MySQLClusterStatusMembersItem } from "../kinds/mysqlcluster";
@@ -18,6 +19,15 @@ export interface AssessedMember extends MemberAssessment {
   readonly kind: MemberKind;
   readonly errant: string;
   readonly volumeDeleted?: boolean;
+}
+
+export interface AssessedCluster {
+  readonly members: readonly AssessedMember[];
+  readonly topology: MySQLCluster["spec"]["topology"];
+  /** The elected primary serves clients. */
+  readonly isOpen: boolean;
+  /** The number of voters in the current configuration, and how many of them respond to the primary. */
+  readonly quorum: { readonly voters: number; readonly alive: number };
 }
 
 export interface ReportedMember {
@@ -70,13 +80,18 @@ export const needsRebuild = ({ state }: MemberFinding): boolean =>
 export const isRecovering = ({ state }: MemberFinding): boolean =>
   ["Starting", "Cloning", "Empty", "CatchingUp", "Detached"].includes(state);
 
+export const needsRepair = (finding: MemberFinding): boolean =>
+  finding.state !== "Healthy" && !isRecovering(finding);
+
+export const hasFullVolume = ({ disk }: MemberStatus): boolean =>
+  disk !== undefined && disk.freeBytes < MIN_FREE_BYTES;
+
 /** Judges a member by its own report alone. */
 export function assessMemberReport(member: MemberStatus): MemberFinding {
-  const { role, mysqld, errant, disk, ready } = member;
+  const { role, mysqld, errant, ready } = member;
   if (role === "witness") return { state: "Healthy" };
   if (member.fenced) return FENCED;
-  if (!ready && disk && disk.freeBytes < MIN_FREE_BYTES)
-    return { state: "Full", problem: "has a full volume" };
+  if (!ready && hasFullVolume(member)) return { state: "Full", problem: "has a full volume" };
   if (errant !== "" && mysqld !== "cloning") return DIVERGED;
   return findMysqldProblem(member) ?? findDataProblem(member) ?? { state: "Healthy" };
 }
@@ -134,11 +149,7 @@ export function assessMembers(
   return instances.map((instance) => {
     const { name, kind, member, volumeDeleted } = instance;
     const previous = cluster.status?.members?.find((one) => one.name === name);
-    const isListed = (id: string): boolean =>
-      member ? id === member.memberId : getInstanceName(id) === name;
-    const isVoter = kind !== "learner" && (voters?.some(isListed) ?? true);
-    const peer = leader?.peers?.find(({ memberId }) => isListed(memberId));
-    const view = { isVoter, peer, isSilent: peer !== undefined && listSilentPeers(leader).includes(peer) };
+    const view = buildLeaderView(instance, leader, voters);
     const finding = assessState(member, view);
     const errant = (member ?? previous)?.errant ?? "";
     const uniqueCommits = findUniqueCommits(
@@ -151,7 +162,7 @@ export function assessMembers(
       errant,
       volumeDeleted,
       ...finding,
-      ...listAbilities(instance, finding, { ...view, leader }),
+      ...listAbilities(instance, finding, view),
       ...(leader?.name === name && { elected: true }),
       ...(member?.rebuildsInPlace && member.mysqld === "running" && { rebuildsInPlace: true }),
       ...(uniqueCommits && { uniqueCommits }),
@@ -161,9 +172,21 @@ export function assessMembers(
 
 /** What the leader knows about a member. */
 interface LeaderView {
+  readonly leader: MemberStatus | undefined;
   readonly isVoter: boolean;
   readonly peer: PeerStatus | undefined;
   readonly isSilent: boolean;
+}
+
+function buildLeaderView(
+  { name, kind, member }: ReportedMember,
+  leader: MemberStatus | undefined,
+  voters: readonly string[] | undefined,
+): LeaderView {
+  const isListed = (id: string): boolean => (member ? id === member.memberId : getInstanceName(id) === name);
+  const isVoter = kind !== "learner" && (voters?.some(isListed) ?? true);
+  const peer = leader?.peers?.find(({ memberId }) => isListed(memberId));
+  return { leader, isVoter, peer, isSilent: peer !== undefined && listSilentPeers(leader).includes(peer) };
 }
 
 /** The leader's count of live voters consists of itself and the peers that responded most recently. */
@@ -191,7 +214,7 @@ function assessState(member: MemberStatus | undefined, { peer, isSilent }: Leade
 function listAbilities(
   { kind, member }: ReportedMember,
   { state }: MemberFinding,
-  view: LeaderView & { readonly leader: MemberStatus | undefined },
+  view: LeaderView,
 ): Pick<MemberAssessment, "canVote" | "canAcknowledge" | "canTakeOver" | "canDonate"> {
   const { peer, leader } = view;
   // A member that only the controller cannot reach still serves the leader.
@@ -199,8 +222,7 @@ function listAbilities(
     ABILITIES[!member && peer ? "CatchingUp" : state].includes(ability);
   const isRunning = kind === "witness" || !member || member.mysqld === "running";
   const canVote = can("vote") && isRunning && isCountedByLeader(view);
-  // No member is ready without a primary.
-  const isUsable = kind !== "witness" && (member?.ready === true || !leader || leader === member);
+  const isUsable = kind !== "witness" && isAsReadyAsPossible(member, leader);
   return {
     canVote,
     canAcknowledge: canVote && can("acknowledge") && kind === "voter" && peer?.receiving !== false,
@@ -209,8 +231,59 @@ function listAbilities(
   };
 }
 
+/** No member is ready without a primary, and a closed primary has all the data. */
+const isAsReadyAsPossible = (member: MemberStatus | undefined, leader: MemberStatus | undefined): boolean =>
+  member?.ready === true || !leader || leader === member;
+
 const isCountedByLeader = ({ isVoter, isSilent, peer }: LeaderView): boolean =>
   isVoter && !isSilent && peer?.canVote !== false;
+
+/** With a witness, the primary votes out the members that do not acknowledge (protocol.md, Witness). */
+function countRequiredCopies({ members, topology, quorum }: AssessedCluster): number {
+  const hasWitness = members.some(({ kind, canVote }) => kind === "witness" && canVote);
+  return topology === "async" || hasWitness ? 1 : countRequiredAcks(quorum.voters) + 1;
+}
+
+/** The elected primary cannot open until a member is repaired. */
+export function lacksAcknowledgers(cluster: AssessedCluster): boolean {
+  const able = cluster.members.filter(
+    ({ kind, canVote, state }) => kind === "voter" && canVote && state !== "Diverged",
+  );
+  return able.length < countRequiredCopies(cluster);
+}
+
+/** Whether the other members could elect a primary and commit while these are away. */
+export function canServeWithout(cluster: AssessedCluster, names: readonly string[]): boolean {
+  const voters = cluster.members.filter(({ kind }) => kind !== "learner");
+  const leaving = voters.filter(({ name }) => names.includes(name));
+  if (leaving.length === 0) return true;
+  const others = voters.filter((one) => !leaving.includes(one));
+  const needed = computeElectionQuorum(cluster.quorum.voters);
+  const lostVotes = leaving.filter(({ canVote }) => canVote).length;
+  // An agent whose mysqld is down still renews the primary's lease.
+  if (lostVotes === 0)
+    return (
+      others.filter(({ canVote, state }) => canVote || !["Unreachable", "Fenced", "Empty"].includes(state))
+        .length >= needed
+    );
+  const votes = Math.min(cluster.quorum.alive - lostVotes, others.filter(({ canVote }) => canVote).length);
+  const copies = others.filter(({ canAcknowledge }) => canAcknowledge).length;
+  return votes >= needed && copies >= countRequiredCopies({ ...cluster, members: others });
+}
+
+/** Returns the cluster as its status describes it. */
+export function readAssessedCluster(cluster: MySQLCluster): AssessedCluster {
+  const { spec, status } = cluster;
+  const members = readMemberAssessments(cluster);
+  const { voters = members.filter(({ kind }) => kind !== "learner").length, alive = voters } =
+    status?.quorum ?? {};
+  return {
+    members,
+    topology: spec.topology,
+    isOpen: status?.primary !== undefined,
+    quorum: { voters, alive },
+  };
+}
 
 /** Returns the published assessments of the members in the spec. */
 export function readMemberAssessments(cluster: MySQLCluster): readonly AssessedMember[] {

@@ -3,10 +3,17 @@
  * (protocol.md, Quorum loss). The agents and the controller share these decisions. Pure.
  */
 import { getInstanceName } from "../kinds/names";
-import { containsGtidSet, formatGtidSet, parseGtidSet, subtractGtidSet, type GtidSet } from "../mysql/gtid";
+import {
+  filterGtidSet,
+  containsGtidSet,
+  formatGtidSet,
+  parseGtidSet,
+  subtractGtidSet,
+  type GtidSet,
+} from "../mysql/gtid";
 import type { MemberStatus } from "../wire/memberStatus";
 import type { QuorumRecoveryPlan, RecoveryRejectionCode } from "../wire/recovery";
-import { assessMemberReport } from "./memberAssessment";
+import { findNewestConfiguration, assessMemberReport } from "./memberAssessment";
 import { computeElectionQuorum } from "./quorum";
 
 export interface Electorate {
@@ -14,8 +21,8 @@ export interface Electorate {
   readonly voters: readonly string[];
   /** The reports of the responding members of this cluster. */
   readonly statuses: readonly MemberStatus[];
-  /** A group restarts only once every member has reported its transactions. */
-  readonly needsAllMembers: boolean;
+  /** `spec.instances`, set only with `topology: group`. */
+  readonly groupSize?: number;
 }
 
 /** The transactions that count in an election. */
@@ -32,6 +39,12 @@ export const canSurvive = (member: MemberStatus): boolean =>
     (member.mysqld === "running" &&
       ["Healthy", "CatchingUp", "Corrupt"].includes(assessMemberReport(member).state)));
 
+/** A group's member can also survive with a stopped applier, by giving up what it has not applied. */
+export const dropUnappliedTransactions = (member: MemberStatus): MemberStatus =>
+  member.applierError === undefined
+    ? member
+    : { ...member, applierError: undefined, phase: "", received: member.executed };
+
 /** The member votes, or will once mysqld has started. One that has lost its data waits for a primary. */
 function willVote(member: MemberStatus): boolean {
   const { role, mysqld, cause, abstains } = member;
@@ -44,10 +57,31 @@ const willStand = (member: MemberStatus): boolean =>
   !member.abstains &&
   ["Healthy", "Starting", "Corrupt"].includes(assessMemberReport(member).state);
 
+/** A group's commits have the group's UUID, so those with a member's own UUID were never acknowledged. */
+const ignoreLocalGtids = (member: MemberStatus): MemberStatus => ({
+  ...member,
+  harmless: formatGtidSet(
+    filterGtidSet(parseGtidSet(member.received ?? ""), (uuid) => uuid === member.serverUuid),
+  ),
+});
+
+/** Follows agent/group/core/bootstrap.ts: all of the last group must report, and one must have everything. */
+function canBootstrapGroup({ voters, statuses }: Electorate, groupSize: number): boolean {
+  if (statuses.some(({ group }) => group !== undefined)) return true;
+  const reporting = statuses.filter(willVote).map(ignoreLocalGtids);
+  const former = reporting.filter(({ memberId }) => voters.includes(memberId));
+  if (former.length < voters.length || reporting.length < computeElectionQuorum(groupSize)) return false;
+  return former
+    .filter(willStand)
+    .some((candidate) => candidate.mysqld !== "running" || !reporting.some((one) => isAhead(one, candidate)));
+}
+
 /** True during an ordinary election or restart. */
-export function canElectPrimary({ voters, statuses, needsAllMembers }: Electorate): boolean {
+export function canElectPrimary(electorate: Electorate): boolean {
+  const { voters, statuses, groupSize } = electorate;
+  if (groupSize !== undefined) return canBootstrapGroup(electorate, groupSize);
   const voting = statuses.filter((one) => voters.includes(one.memberId) && willVote(one));
-  const needed = needsAllMembers ? voters.length : computeElectionQuorum(voters.length);
+  const needed = computeElectionQuorum(voters.length);
   // The most advanced candidate gets the votes of the other candidates.
   const acceptsBest = (one: MemberStatus): boolean => one.role === "witness" || willStand(one);
   // An abstaining member votes only for its last leader (protocol.md, Abstaining).
@@ -60,6 +94,16 @@ export function canElectPrimary({ voters, statuses, needsAllMembers }: Electorat
   return voting
     .filter(willStand)
     .some((candidate) => voting.filter((one) => supports(one, candidate)).length >= needed);
+}
+
+/** Uses the newest configuration, because a member may not know that it was removed. */
+export function buildElectorate(
+  member: MemberStatus,
+  all: readonly MemberStatus[],
+  groupSize?: number,
+): Electorate {
+  const statuses = all.filter(({ clusterId }) => clusterId === undefined || clusterId === member.clusterId);
+  return { voters: findNewestConfiguration(statuses)?.voters ?? [], statuses, groupSize };
 }
 
 export interface RecoveryRequest extends Electorate {
@@ -76,7 +120,7 @@ export interface RecoveryRefusal {
 
 export type RecoveryDecision =
   | RecoveryRefusal
-  | Pick<QuorumRecoveryPlan, "reachable" | "missing" | "mayBeLost" | "lossless">;
+  | Pick<QuorumRecoveryPlan, "reachable" | "missing" | "mayBeLost" | "lossless" | "received">;
 
 /** Released plugins match the phrases "nothing is lost" and "plan there first". */
 export function decideRecovery(request: RecoveryRequest): RecoveryDecision {
@@ -88,18 +132,23 @@ export function decideRecovery(request: RecoveryRequest): RecoveryDecision {
       code: "HasQuorum",
       reason: `a majority of voters is reachable (${reachable.map(getInstanceName).join(", ")}), so no recovery is needed: the cluster elects a primary automatically and nothing is lost`,
     };
-  const others = statuses.filter(
-    ({ memberId, role }) => memberId !== survivor.memberId && role !== "witness" && voters.includes(memberId),
-  );
-  const refusal = findRefusal(survivor, others);
+  const others = statuses
+    .filter(({ memberId, role }) => memberId !== survivor.memberId && role !== "witness")
+    .filter(({ memberId, configuration }) => voters.includes(memberId) || configuration !== undefined);
+  const isGroup = request.groupSize !== undefined;
+  const kept = isGroup ? dropUnappliedTransactions(survivor) : survivor;
+  const refusal = isGroup
+    ? findRefusal(ignoreLocalGtids(kept), others.map(ignoreLocalGtids))
+    : findRefusal(kept, others);
   if (refusal) return refusal;
   const losses = [
-    ...others.flatMap((one) => describeDiscardedData(one, survivor)),
+    ...[survivor, ...others].flatMap((one) => describeDiscardedData(one, kept)),
     ...describeMissingData(request, missing),
   ];
-  if (losses.length > 0) return { reachable, missing, mayBeLost: losses.join(" ") };
+  const { received = "" } = kept;
+  if (losses.length > 0) return { received, reachable, missing, mayBeLost: losses.join(" ") };
   const mayBeLost = `None: ${survivor.name} has every transaction of the other voters.`;
-  return { reachable, missing, mayBeLost, lossless: true };
+  return { received, reachable, missing, mayBeLost, lossless: true };
 }
 
 function findRefusal(survivor: MemberStatus, others: readonly MemberStatus[]): RecoveryRefusal | undefined {
@@ -117,6 +166,9 @@ function findRefusal(survivor: MemberStatus, others: readonly MemberStatus[]): R
       code: "MysqldStarting",
       reason: `${deferred.name} may have more transactions but cannot report them while its mysqld is down: request a recovery plan there first`,
     };
+  // Every other member becomes a clone of the survivor.
+  const intact = survivor.corruption && others.find((one) => canSurvive(one) && !one.corruption);
+  if (intact) return refuse(`${survivor.name} has corrupt data: recover from ${intact.name} instead`);
   // Two members that each have something that the other lacks must not refer to each other.
   const better = others.find(
     (one) =>

@@ -11,10 +11,10 @@ import type { OperationStatus } from "./status";
 const isElection = ({ steps = [] }: OperationStatus): boolean =>
   steps.some(({ name }) => name === ELECT_PRIMARY_STEP);
 
-const selectProcedure = ({ operation, members: { quorum } }: OperationSituation): OperationProcedure => {
+const selectProcedure = ({ operation, members }: OperationSituation): OperationProcedure => {
   const { status } = operation;
   const hasStarted = status?.phase === "Running";
-  return (hasStarted ? isElection(status) : quorum.alive >= quorum.needed)
+  return (hasStarted ? isElection(status) : !members.needsRecovery)
     ? electionProcedure
     : quorumRecoveryProcedure;
 };

@@ -53,7 +53,9 @@ test("fence stops mysqld and records the requester, and unfence starts it again"
   expect(harness.status("off").result).toBe(
     "Fenced shop-2: mysqld is stopped. To undo this, run: kubectl porpoise unfence shop-2",
   );
-  expect(harness.condition("Replicating").message).toBe("Not all members are ready. shop-2: is fenced.");
+  expect(harness.condition("Replicating").message).toBe(
+    "Not all members are ready. shop-2: is fenced. Next step: Unfence shop-2 once you have finished working on it. Run: kubectl porpoise unfence shop-2 -n retail",
+  );
 
   requestOperation("on", "unfence", ["shop-2"]);
   await harness.reconcile();

@@ -3,6 +3,7 @@
  * listed in a cluster annotation (api/kinds/fences.ts), which reaches the agents in the intent. Instances are
  * fenced one at a time, and only while the others keep quorum. The primary is never fenced.
  */
+import { needsRebuild } from "../../api/plan/memberAssessment";
 import { readFencedInstances, formatFenceAnnotation, type FencesByInstance } from "../../api/kinds/fences";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { toObjectRef } from "../../lib/kube/objects";
@@ -27,7 +28,7 @@ interface WriteFences {
   readonly fences: FencesByInstance;
 }
 
-const nameFenceStep = (name: string): string => `fence ${name}`;
+export const nameFenceStep = (name: string): string => `fence ${name}`;
 const nameUnfenceStep = (name: string): string => `start ${name}`;
 
 export const fenceProcedure: OperationProcedure<object, WriteFences> = {
@@ -182,21 +183,26 @@ function decideUnfence(situation: OperationSituation): OperationDecision<WriteFe
   }));
   const waitsFor = states.find(({ why }) => why !== undefined)?.why;
   if (waitsFor !== undefined) return { steps, waitsFor };
-  const serving = names.filter((name) => findInstance(situation, name) !== undefined);
-  const removed = names.filter((name) => !serving.includes(name));
+  const removed = names.filter((name) => findInstance(situation, name) === undefined);
+  const damaged = names.filter((name) => isDamaged(situation, name));
+  const serving = names.filter((name) => !removed.includes(name) && !damaged.includes(name));
   const sentences = [
     ...(serving.length > 0
       ? [`${serving.join(", ")} ${serving.length === 1 ? "is" : "are"} ready again.`]
       : []),
+    ...damaged.map((name) => `${name} is unfenced, but needs a rebuild: see kubectl porpoise status.`),
     ...(removed.length > 0 ? [`No longer in the cluster: ${removed.join(", ")}.`] : []),
   ];
   return { steps, finalOutcome: buildSucceededOutcome(sentences.join(" ")) };
 }
 
-/** The operation does not wait for an instance that has left the cluster. */
+const isDamaged = ({ members }: OperationSituation, name: string): boolean =>
+  members.assessments.some((one) => one.name === name && needsRebuild(one));
+
+/** The operation does not wait for an instance that has left the cluster or cannot become ready. */
 function describeUnfenceWait(situation: OperationSituation, name: string): string | undefined {
   const instance = findInstance(situation, name);
-  return instance && describeReadinessWait(instance, situation);
+  return instance && !isDamaged(situation, name) ? describeReadinessWait(instance, situation) : undefined;
 }
 
 /** If the cluster is updated concurrently, this patch fails and the reconciliation is retried. */

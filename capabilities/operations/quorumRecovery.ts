@@ -1,7 +1,7 @@
 /**
  * Failover after quorum loss: one surviving member forms a new cluster through `POST /v1/recover`
  * (recover.md). The first step records the possible data loss. The recovery follows only with
- * `acceptDataLoss: true`, and only for the loss that was recorded.
+ * `acceptDataLoss: true`, unless nothing can be lost, and only for the loss that was recorded.
  */
 import type { QuorumRecoveryPlan } from "../../api/wire/recovery";
 import { getErrorMessage } from "../../utils/errorMessage";
@@ -88,7 +88,7 @@ function decideNext(situation: OperationSituation): OperationDecision<Recover> {
   if (!hasRecovered(situation)) {
     if (writer) {
       const finalOutcome = buildRefusedOutcome(
-        `${writer.name} already accepts writes, so no failover is needed. To change the primary, use a switchover.`,
+        `${writer.name} is already the primary, so no failover is needed. To change the primary, use a switchover.`,
       );
       return { steps: buildSteps(["Skipped", "Skipped", "Skipped"], recordedLoss), finalOutcome };
     }
@@ -122,8 +122,8 @@ async function recover(
     );
   const plan = await fetchRecoveryPlan(context, situation);
   if ("refusal" in plan) return retryOrFail(situation, plan.refusal + describeEmptiedVoters(situation));
-  const { mayBeLost, token } = plan;
-  if (situation.operation.spec.failover?.acceptDataLoss !== true)
+  const { mayBeLost, token, lossless } = plan;
+  if (!lossless && situation.operation.spec.failover?.acceptDataLoss !== true)
     return rejectUnacceptedLoss(situation, mayBeLost);
   // The recovery must not discard more than the recorded loss.
   if (recordedLoss === undefined || !mayBeLost.startsWith(recordedLoss))

@@ -37,7 +37,7 @@ function join(name: string): void {
     harness.agents.members.set(key, {
       ...member,
       configuration,
-      ...(key === name && { ready: true, phase: "follows" }),
+      ...(key === name && { ready: true, mysqld: "running", phase: "follows" }),
     });
   }
 }
@@ -134,7 +134,7 @@ test("rebuild waits while the instance is needed for quorum, even with force", a
   harness.createOperation("act", { type: "rebuild", rebuild: { instances: ["shop-2"] }, force: true });
   await harness.reconcile();
   expect(harness.getProgressMessage("act")).toBe(
-    "Waiting for enough healthy voters to keep quorum without shop-2.",
+    "Waiting for enough healthy voters to keep quorum without shop-2. Repair shop-1 first.",
   );
   expect(removed()).toEqual([]);
 });

@@ -4,12 +4,22 @@
  * with the new one (docs/recover.md). With `from: backup`, the volume is restored first (volumeRefill.ts),
  * and the member replicates only the later transactions.
  *
- * Instances are rebuilt one at a time, and only while the others keep quorum. The primary is never rebuilt.
+ * Where a new member could not join, the agent clones onto its current volume instead (api/plan/rebuild.ts).
+ *
+ * Instances are rebuilt one at a time. The primary is never rebuilt.
  * Deleted objects are recorded by UID, so nothing is deleted twice. The status alone never authorises a
  * deletion, because anyone who can write it could name any volume. Every check is therefore repeated before
  * deleting a volume, and again before deleting the pod that uses it.
  */
-import { getReplacedInstanceName } from "../../api/kinds/mysqloperation";
+import { needsRepair, lacksAcknowledgers, needsRebuild } from "../../api/plan/memberAssessment";
+import {
+  decideRebuild,
+  describeRebuildLoss,
+  sortForRebuild,
+  type RebuildDecision,
+  getRebuildOptions,
+} from "../../api/plan/rebuild";
+import { type MySQLOperation, getReplacedInstanceName } from "../../api/kinds/mysqloperation";
 import { formatCount } from "../../utils/formatCount";
 import { isStopRequested } from "../core/cluster/cluster";
 import { shouldWaitForMember, isMemberPodBlocked } from "../core/reconciler/podBlockers";
@@ -29,26 +39,44 @@ import {
 } from "./decision";
 import type { OperationStepState } from "./status";
 import {
+  requestCloneInPlace,
   wipeInstanceVolume,
   readRebuildFacts,
-  type WipeVolumeEffect,
+  type RebuildEffect,
   type RebuildFacts,
   type RebuildSituation,
 } from "./rebuildVolumes";
-import { getErrantGtids, type ObservedInstance } from "../core/cluster/instance";
+import type { ObservedInstance } from "../core/cluster/instance";
 import { checkReplacement } from "../core/restarts/preflight/check";
 
 const WIPE_STEP_PREFIX = "empty ";
 const nameWipeStep = (name: string): string => `${WIPE_STEP_PREFIX}${name}`;
-const isFromBackup = ({ operation }: OperationSituation): boolean =>
+const isFromBackup = ({ operation }: Pick<OperationSituation, "operation">): boolean =>
   operation.spec.rebuild?.from === "backup";
-const nameCopyStep = (situation: OperationSituation, name: string): string =>
+const nameCopyStep = (situation: Pick<OperationSituation, "operation">, name: string): string =>
   `${isFromBackup(situation) ? "restore" : "clone"} ${name}`;
 /** Keys in `status.before`. */
 export const getMemberKey = (name: string): string => `${name}.member`;
 const getVolumeKey = (name: string): string => `${name}.volume`;
 const getPodKey = (name: string): string => `${name}.pod`;
 const getBackupKey = (name: string): string => `${name}.backup`;
+const getServerUuidKey = (name: string): string => `${name}.serverUuid`;
+
+type StoredOperation = Pick<MySQLOperation, "status">;
+
+export const hasBegunRebuild = ({ status }: StoredOperation, name: string): boolean =>
+  [getVolumeKey(name), getServerUuidKey(name)].some((key) => status?.before?.[key] !== undefined);
+
+export const isRebuiltInPlace = (operation: StoredOperation, name: string): boolean =>
+  hasBegunRebuild(operation, name) && operation.status?.before?.[getVolumeKey(name)] === undefined;
+
+export const listUnfinishedRebuildTargets = (operation: OperationSituation["operation"]): readonly string[] =>
+  (operation.spec.rebuild?.instances ?? []).filter(
+    (name) =>
+      !operation.status?.steps?.some(
+        (step) => step.name === nameCopyStep({ operation }, name) && step.phase === "Succeeded",
+      ),
+  );
 
 type RebuildStage =
   | { readonly kind: "waiting" }
@@ -62,7 +90,8 @@ export const rebuildProcedure = {
     const getStage = (name: string) => determineStage({ ...situation, ...facts }, name).kind;
     const current = findCurrentTarget({ ...situation, ...facts });
     const next = situation.members.all.find(({ name }) => name === current && getStage(name) === "waiting");
-    const hold = next && (await checkReplacement(context, next, { replacesVolume: true }));
+    if (!next || decideMethod(situation, next.name).verdict === "inPlace") return facts;
+    const hold = await checkReplacement(context, next, { replacesVolume: true });
     return { ...facts, preflightWait: hold?.waitsFor };
   },
   begin(situation) {
@@ -87,7 +116,7 @@ export const rebuildProcedure = {
     );
     return open.every(({ name }) => before[getVolumeKey(name.slice(name.indexOf(" ") + 1))] === undefined);
   },
-  cancel(situation): OperationDecision<WipeVolumeEffect> {
+  cancel(situation): OperationDecision<RebuildEffect> {
     const stages = listTargets(situation).map((name) => determineStage(situation, name));
     // An instance whose volume is already deleted is unusable until its rebuild finishes.
     if (stages.some(({ kind }) => kind === "wiping" || kind === "cloning")) return decide(situation, true);
@@ -97,8 +126,14 @@ export const rebuildProcedure = {
     );
     return { steps: buildSteps(situation), finalOutcome };
   },
-  applyEffect: (context, _, effect) => wipeInstanceVolume(context, effect),
-} satisfies OperationProcedure<RebuildFacts, WipeVolumeEffect>;
+  async applyEffect(context, situation, effect): Promise<OperationDecision<RebuildEffect> | undefined> {
+    if (effect.action === "wipe") return wipeInstanceVolume(context, effect);
+    const refusal = await requestCloneInPlace(context, effect);
+    return refusal === undefined
+      ? undefined
+      : { steps: buildSteps(situation), waitsFor: `${effect.name} to accept the rebuild: ${refusal}` };
+  },
+} satisfies OperationProcedure<RebuildFacts, RebuildEffect>;
 
 const listTargets = ({ operation }: OperationSituation): readonly string[] =>
   operation.spec.rebuild?.instances ?? [];
@@ -113,14 +148,21 @@ function findCurrentTarget(situation: RebuildSituation): string | undefined {
     situation.members.all.some(
       (one) => one.name === name && describeReadinessWait(one, situation) !== undefined,
     );
+  const ordered = sortForRebuild(remaining.flatMap((name) => situation.members.getAssessment(name) ?? []))
+    .filter(({ name, state }) => state !== "Healthy" || isUnready(name))
+    .map(({ name }) => name);
+  const begun = remaining.filter((name) => hasBegunRebuild(situation.operation, name));
+  const isPossible = (name: string): boolean => !("problem" in decideMethod(situation, name));
   return (
-    remaining.find((name) => determineStage(situation, name).kind !== "waiting") ??
-    remaining.find(isUnready) ??
-    remaining[0]
+    // A new volume cannot join while the primary is closed, so a clone in place may have to come first.
+    begun.find((name) => isRebuiltInPlace(situation.operation, name)) ??
+    (situation.members.leader && begun[0]) ??
+    ordered.find(isPossible) ??
+    [...begun, ...ordered, ...remaining][0]
   );
 }
 
-function decide(situation: RebuildSituation, onlyFinish = false): OperationDecision<WipeVolumeEffect> {
+function decide(situation: RebuildSituation, onlyFinish = false): OperationDecision<RebuildEffect> {
   const names = listTargets(situation);
   const current = findCurrentTarget(situation);
   const steps = buildSteps(situation);
@@ -128,8 +170,11 @@ function decide(situation: RebuildSituation, onlyFinish = false): OperationDecis
     return { steps, finalOutcome: buildSucceededOutcome(describeResult(situation, names)) };
   }
   const stage = determineStage(situation, current);
-  if (stage.kind === "cloning")
+  if (stage.kind === "cloning") {
+    const damage = describeNewDamage(situation, current);
+    if (damage !== undefined) return { steps, finalOutcome: buildFailedOutcome(damage) };
     return { steps, waitsFor: stage.reason, workDone: measureRestore(situation, current) };
+  }
   const instance = situation.members.all.find(({ name }) => name === current);
   if (!instance)
     return {
@@ -141,6 +186,23 @@ function decide(situation: RebuildSituation, onlyFinish = false): OperationDecis
   if (stage.kind === "wiping") return continueWipe(situation, instance, steps);
   if (onlyFinish) return { steps, waitsFor: "the current rebuild to finish" };
   return beginInstanceRebuild(situation, instance, steps);
+}
+
+/** Such a member would never become ready. A clone inherits its donor's corruption. */
+function describeNewDamage(situation: RebuildSituation, name: string): string | undefined {
+  const { state, problem } = situation.members.getAssessment(name) ?? {};
+  return hasNewData(situation, name) && (state === "Corrupt" || state === "ApplierStopped")
+    ? `${name} was rebuilt, but it ${problem}. Follow the next step in kubectl porpoise status.`
+    : undefined;
+}
+
+function hasNewData(situation: RebuildSituation, name: string): boolean {
+  const member = situation.members.statuses.find((one) => one.name === name);
+  if (member?.mysqld !== "running") return false;
+  return isRebuiltInPlace(situation.operation, name)
+    ? Boolean(member.serverUuid) &&
+        member.serverUuid !== getPreOperationValue(situation, getServerUuidKey(name))
+    : member.memberId !== getPreOperationValue(situation, getMemberKey(name));
 }
 
 /** A restore Job that makes no progress fails by itself, so one that is still under way counts as progress. */
@@ -170,7 +232,7 @@ function continueWipe(
   situation: RebuildSituation,
   instance: ObservedInstance,
   steps: readonly OperationStepState[],
-): OperationDecision<WipeVolumeEffect> {
+): OperationDecision<RebuildEffect> {
   const { name } = instance;
   const pod = getPreOperationValue(situation, getPodKey(name));
   if (instance.pod?.uid === pod && instance.pod?.terminating === false) {
@@ -192,7 +254,37 @@ function beginInstanceRebuild(
   situation: RebuildSituation,
   instance: ObservedInstance,
   steps: readonly OperationStepState[],
-): OperationDecision<WipeVolumeEffect> {
+): OperationDecision<RebuildEffect> {
+  const { name } = instance;
+  const rejection = findRejection(situation, instance);
+  if (rejection === undefined && decideMethod(situation, name).verdict === "inPlace")
+    return planCloneInPlace(situation, instance, steps);
+  return beginWipe(situation, instance, steps);
+}
+
+/** The request is repeated until the clone begins, because the agent may restart before it has stored it. */
+function planCloneInPlace(
+  situation: RebuildSituation,
+  { name, member }: ObservedInstance,
+  steps: readonly OperationStepState[],
+): OperationDecision<RebuildEffect> {
+  const blocker = situation.pendingDisruption ?? describeCloneWait(situation, name);
+  if (blocker !== undefined || !member?.serverUuid) return { steps, waitsFor: blocker ?? `${name} to start` };
+  const { serverUuid, errant } = member;
+  const waitsFor = `${name} to start its clone`;
+  return {
+    steps,
+    waitsFor,
+    before: { [getServerUuidKey(name)]: serverUuid },
+    effect: { action: "cloneInPlace", name, request: { serverUuid, errant } },
+  };
+}
+
+function beginWipe(
+  situation: RebuildSituation,
+  instance: ObservedInstance,
+  steps: readonly OperationStepState[],
+): OperationDecision<RebuildEffect> {
   const { name } = instance;
   const refused = findRejection(situation, instance) ?? situation.claims.get(name)?.problem;
   if (refused !== undefined) return { steps, finalOutcome: buildRefusedOutcome(refused) };
@@ -216,7 +308,7 @@ interface WipeRequest {
 function planWipe(
   instance: ObservedInstance,
   { steps, claim, memberId, backupName }: WipeRequest,
-): OperationDecision<WipeVolumeEffect> {
+): OperationDecision<RebuildEffect> {
   const { name, pod: { uid: pod } = {} } = instance;
   const wait = describeTerminationWait(instance, pod);
   const more = { ...(pod !== undefined && { pod }), ...(backupName !== undefined && { backupName }) };
@@ -233,43 +325,75 @@ function planWipe(
   };
 }
 
+function decideMethod({ operation, members }: OperationSituation, name: string): RebuildDecision {
+  const target = members.getAssessment(name);
+  return target
+    ? decideRebuild(members.assessed, target, getRebuildOptions(operation))
+    : { verdict: "refused", problem: "is not in the cluster", remedy: "Choose another instance." };
+}
+
 /** Finds a reason why the instance must not be rebuilt. */
-function findRejection(
-  { operation, members, instances, cluster }: OperationSituation,
-  instance: ObservedInstance,
-): string | undefined {
+function findRejection(situation: OperationSituation, instance: ObservedInstance): string | undefined {
+  const { operation, members, cluster } = situation;
   const { name, kind } = instance;
   if (kind === "witness" && getReplacedInstanceName(operation) !== name)
     return `${name} cannot be rebuilt because it is a witness and holds no data.`;
   if (isStopRequested(cluster))
     return `${cluster.metadata.name} is stopped, so there is no instance to clone. Start the cluster first.`;
-  if (members.leader?.name === name)
-    return `${name} cannot be rebuilt because it is the primary. Switch over first.`;
-  const copies = instances.filter(
-    (one) => one.kind !== "witness" && one.name !== name && one.member?.ready === true,
-  );
-  if (copies.length === 0)
-    return `${name} may hold the last good copy of the data. Repair another instance first.`;
-  if (!instance.volumeDeleted && copies.every(({ volumeDeleted }) => volumeDeleted))
-    return `${name} has the only volume that is not marked for deletion. Wait until StorageHealthy is True.`;
-  const errant = getErrantGtids(instance, cluster);
-  if (errant !== "" && operation.spec.rebuild?.acceptLoss !== true)
-    return `${name} has errant transactions (${errant}) that exist on no other instance. Save any data that you need, then set acceptLoss: true.`;
+  const decision = decideMethod(situation, name);
+  if (decision.verdict === "refused")
+    return `${name} cannot be rebuilt because it ${decision.problem}. ${decision.remedy}`;
+  const target = members.getAssessment(name);
+  // During an election, any member of an asynchronous cluster may briefly hold unique commits.
+  const isSettled = target && (target.errant !== "" || !("problem" in decision));
+  const loss = isSettled ? describeRebuildLoss(members.assessed, target) : undefined;
+  if (loss !== undefined && operation.spec.rebuild?.acceptLoss !== true)
+    return `${name} ${loss}. Save any data that you need, then set acceptLoss: true.`;
   return undefined;
 }
 
+/** Finds what the deletion of a volume has to wait for. */
 function findBlocker(situation: OperationSituation, instance: ObservedInstance): string | undefined {
-  const { members, blockingActivity, pendingDisruption, operation } = situation;
+  const { members, blockingActivity, pendingDisruption } = situation;
+  const { name } = instance;
   if (!members.leader) return "a primary";
-  if (blockingActivity !== undefined) return blockingActivity;
+  // A member that is being added may be waiting for this repair.
+  const isRepair = members.assessments.some((one) => one.name === name && needsRepair(one));
+  if (blockingActivity !== undefined && (!isRepair || members.pendingChange)) return blockingActivity;
   if (pendingDisruption !== undefined) return pendingDisruption;
   if (isMemberPodBlocked(instance)) return instance.target?.blockedBy;
-  if (isRollingRestartPending(situation) && describeReadinessWait(instance, situation) === undefined)
+  if (
+    !isRepair &&
+    isRollingRestartPending(situation) &&
+    describeReadinessWait(instance, situation) === undefined
+  )
     return "the rolling restart to finish";
-  if (!members.canTolerateLossOf(instance))
-    return `enough healthy voters to keep quorum without ${instance.name}`;
+  return (
+    describeQuorumWait(situation, instance) ??
+    (isRepair ? describeCloneWait(situation, name) : describeWaitForOthers(situation, name))
+  );
+}
+
+function describeQuorumWait(situation: OperationSituation, instance: ObservedInstance): string | undefined {
+  const decision = decideMethod(situation, instance.name);
+  if (decision.verdict === "wipe" && situation.members.canTolerateLossOf(instance)) return undefined;
+  const remedy = "remedy" in decision ? `. ${decision.remedy.replace(/\.$/, "")}` : "";
+  return `enough healthy voters to keep quorum without ${instance.name}${remedy}`;
+}
+
+function describeCloneWait({ members, operation }: OperationSituation, name: string): string | undefined {
+  const other = members.assessments.find(
+    (one) => one.name !== name && one.kind === "voter" && one.state === "Cloning",
+  );
+  return other && !operation.spec.force ? `the clone of ${other.name} to finish` : undefined;
+}
+
+/** A working member is given up only when the others are ready, apart from those that never will be. */
+function describeWaitForOthers(situation: OperationSituation, name: string): string | undefined {
+  const { members, operation } = situation;
   if (operation.spec.force) return undefined;
-  const others = members.all.filter((one) => one.name !== instance.name && shouldWaitForMember(one));
+  const skipped = [name, ...members.assessments.filter(needsRebuild).map((one) => one.name)];
+  const others = members.all.filter((one) => !skipped.includes(one.name) && shouldWaitForMember(one));
   return findReadinessWait(others, situation);
 }
 
@@ -283,6 +407,7 @@ function isRollingRestartPending({ cluster, members }: OperationSituation): bool
 export function determineStage(situation: RebuildSituation, name: string): RebuildStage {
   if (findRecordedStep(situation, nameCopyStep(situation, name))?.phase === "Succeeded")
     return { kind: "done" };
+  if (isRebuiltInPlace(situation.operation, name)) return determineInPlaceStage(situation, name);
   const claim = getPreOperationValue(situation, getVolumeKey(name));
   if (claim === undefined) return { kind: "waiting" };
   const present = situation.claims.get(name);
@@ -293,6 +418,20 @@ export function determineStage(situation: RebuildSituation, name: string): Rebui
   const reason =
     progress === undefined ? describeReplacementWait(situation, name) : `the volume of ${name}: ${progress}`;
   return reason === undefined ? { kind: "done" } : { kind: "cloning", reason };
+}
+
+function determineInPlaceStage(situation: RebuildSituation, name: string): RebuildStage {
+  const { members } = situation;
+  const instance = members.all.find((one) => one.name === name);
+  const target = members.getAssessment(name);
+  if (!instance || !target) return { kind: "waiting" };
+  const reason = describeReadinessWait(instance, situation);
+  if (!hasNewData(situation, name))
+    return needsRebuild(target) || reason === undefined ? { kind: "waiting" } : { kind: "cloning", reason };
+  // With five voters, the primary opens only after a second member has been rebuilt.
+  const awaitsAnother =
+    target.canAcknowledge && !needsRebuild(target) && lacksAcknowledgers(members.assessed);
+  return reason === undefined || awaitsAnother ? { kind: "done" } : { kind: "cloning", reason };
 }
 
 /** Returns what is still needed for the new member to replace the old one, or undefined once it has. */

@@ -1,6 +1,9 @@
-/** Reads and deletes instance volumes for the rebuild operation. */
+/** Reads, deletes and overwrites instance volumes for the rebuild operation. */
+import { getErrorMessage } from "../../utils/errorMessage";
+import { findAgentEndpoint } from "../core/lookups/agentEndpoint";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { usesEphemeralStorage } from "../../api/kinds/ephemeralStorage";
+import type { InPlaceRebuildRequest } from "../../api/wire/rebuild";
 import type { KubeObject } from "../../lib/kube/objects";
 import { getVolumeFillState } from "../backup/jobs/fillVolume";
 import type { ObservedInstance } from "../core/cluster/instance";
@@ -55,6 +58,24 @@ export interface WipeVolumeEffect {
   readonly force?: boolean;
   /** Claims of `storage.extra` that are deleted too. */
   readonly extraClaims?: readonly ClaimIdentity[];
+}
+
+export interface CloneInPlaceEffect {
+  readonly action: "cloneInPlace";
+  readonly name: string;
+  readonly request: InPlaceRebuildRequest;
+}
+
+export type RebuildEffect = WipeVolumeEffect | CloneInPlaceEffect;
+
+/** Returns the reason if the agent did not accept the request. */
+export async function requestCloneInPlace(
+  context: ReconcileContext,
+  { name, request }: CloneInPlaceEffect,
+): Promise<string | undefined> {
+  const endpoint = findAgentEndpoint(context, name);
+  if (!endpoint) return "its pod has no IP address";
+  return context.agents.rebuild(...endpoint, request).then(() => undefined, getErrorMessage);
 }
 
 export async function readRebuildFacts(

@@ -3,6 +3,8 @@
  * of the controller disrupts its pods or writes its spec concurrently. A restarted controller resumes from
  * the operation's status.
  */
+import { listUnfinishedRebuildTargets } from "./rebuild";
+import { isOperationRunning, selectActiveOperation } from "./queueOrder";
 import { formatAdmissionDenial } from "../../api/kinds/problem";
 import { checkCrossNamespaceOperation } from "../../api/mysql/crossNamespacePolicy";
 import { describeMaintenanceWindowWait } from "../core/cluster/lifecycle/maintenanceWindow";
@@ -50,12 +52,11 @@ export async function reconcileOperations(
   const nextWindow = describeMaintenanceWindowWait(context.cluster, context.now);
   // An operation that is waiting for a maintenance window does not block the others.
   const findAwaitedWindow = ({ spec }: DefaultedOperation) => (spec.at === "window" ? nextWindow : undefined);
-  const first =
-    waiting.find(({ status }) => status?.phase === "Running") ??
-    waiting.find((one) => findAwaitedWindow(one) === undefined);
+  const due = waiting.filter((one) => isOperationRunning(one) || findAwaitedWindow(one) === undefined);
+  const first = selectActiveOperation(due, context);
   const { metadata } = context.cluster;
   for (const operation of waiting) {
-    if (operation === first) continue;
+    if (operation === first || isOperationRunning(operation)) continue;
     const waitsFor = findAwaitedWindow(operation) ?? `MySQLOperation ${first?.metadata.name} to finish`;
     await queueOperation(store, await setRecordOwner(store, operation, metadata), waitsFor);
   }
@@ -71,6 +72,9 @@ export async function reconcileOperations(
   return {
     ...requestAgentUpdate(decision),
     operation: {
+      rebuilding: due
+        .filter((one) => one !== first || !finalOutcome)
+        .flatMap((one) => listUnfinishedRebuildTargets(one === first ? storedOperation : one)),
       name: active.metadata.name,
       ...(decision && selectDisruptions(decision)),
       awaitsRollout,

@@ -2,6 +2,7 @@
  * The switchover operation asks the primary once to transfer leadership. It succeeds when a newly elected
  * primary is seen to accept writes.
  */
+import { isReadOnlyPrimary } from "../../api/wire/site";
 import { getErrorMessage } from "../../utils/errorMessage";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import type { ObservedInstance } from "../core/cluster/instance";
@@ -149,7 +150,9 @@ function evaluateNewPrimary(situation: OperationSituation, primary: MemberStatus
 /** Uses the duration that the new primary measured. */
 function describeElectionTime(primary: MemberStatus): string {
   const ms = getCurrentTermElectionMs(primary);
-  return ms === undefined ? "" : `. Writes resumed ${(ms / 1_000).toFixed(2)} s after the election began`;
+  return ms === undefined || isReadOnlyPrimary(primary)
+    ? ""
+    : `. Writes resumed ${(ms / 1_000).toFixed(2)} s after the election began`;
 }
 
 type TransferResult =

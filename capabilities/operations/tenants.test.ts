@@ -143,9 +143,7 @@ describe("a forged rebuild status", () => {
     harness.forgeStatus("act", record("shop-2"));
     await harness.reconcile();
     expect(claims()).toBe(3);
-    expect(harness.status("act").result).toBe(
-      "shop-2 may hold the last good copy of the data. Repair another instance first.",
-    );
+    expect(harness.getProgressMessage("act")).toBe("Waiting for a primary.");
   });
 
   test("does not delete the volume of an instance that is needed for quorum", async () => {
@@ -157,7 +155,7 @@ describe("a forged rebuild status", () => {
     await harness.reconcile();
     expect(claims()).toBe(3);
     expect(harness.getProgressMessage("act")).toBe(
-      "Waiting for enough healthy voters to keep quorum without shop-2.",
+      "Waiting for enough healthy voters to keep quorum without shop-2. Repair shop-1 first.",
     );
   });
 

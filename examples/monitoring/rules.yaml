@@ -93,13 +93,13 @@ groups:
           page: docs/troubleshooting.md#symptoms
           runbook_url: docs/runbooks.md#porpoisereplicabehind
       - alert: PorpoiseReplicationStopped
-        expr: min by (namespace, cluster, instance) (avg_over_time(mysql_slave_status_replica_sql_running{role=~"replica|learner"}[3m])) < 0.5
+        expr: min by (namespace, cluster, instance) (avg_over_time(mysql_slave_status_replica_sql_running{role=~"replica|learner"}[3m])) < 0.5 or max by (namespace, cluster, instance) (porpoise_applier_stopped) == 1
         for: 4m
         labels:
           severity: warning
         annotations:
           summary: The replication SQL thread has stopped on replica {{ $labels.instance }} of {{ $labels.namespace }}/{{ $labels.cluster }}.
-          description: Run kubectl porpoise status to see the replication error.
+          description: Run kubectl porpoise status to see the replication error and the command that repairs the replica.
           page: docs/troubleshooting.md#symptoms
           runbook_url: docs/runbooks.md#porpoisereplicationstopped
       - alert: PorpoiseReplicaClusterStalled

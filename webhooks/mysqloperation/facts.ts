@@ -1,4 +1,5 @@
 /** Reads the facts that the MySQLOperation rules need, and provides queries on them. */
+import { readMemberAssessments } from "../../api/plan/memberAssessment";
 import { getClusterNamespace } from "../../api/kinds/object";
 import { listDeclaredMembers, type DeclaredMember } from "../../api/kinds/members";
 import type { MySQLCluster, MySQLClusterStatus } from "../../api/kinds/mysqlcluster";
@@ -61,20 +62,10 @@ export function getClusterWithMembers({ cluster }: OperationAdmissionFacts): Clu
 /** Most rules apply only on creation. An update can change only cancel and ttl, which is always allowed. */
 export const isNewOperation = ({ previous }: OperationAdmissionChange): boolean => previous === undefined;
 
-/** Returns the ready voting replicas. */
-export function listSwitchoverTargets({
-  desiredMembers,
-  members,
-  status,
-}: ClusterWithMembers): readonly string[] {
-  const voters = desiredMembers.filter(({ kind }) => kind === "voter").map(({ name }) => name);
-  return members
-    .filter(
-      ({ name, role, ready }) =>
-        voters.includes(name) && role === "replica" && ready && name !== status.primary,
-    )
+export const listSwitchoverTargets = ({ cluster }: ClusterWithMembers): readonly string[] =>
+  readMemberAssessments(cluster)
+    .filter(({ canTakeOver, elected }) => canTakeOver && !elected)
     .map(({ name }) => name);
-}
 
 /** Returns "shop-0", "shop-0 or shop-2", or "shop-0, shop-1 or shop-2". */
 export function joinWithOr(names: readonly string[]): string {

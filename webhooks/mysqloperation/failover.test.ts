@@ -25,11 +25,11 @@ test("rejects a failover while there is a primary, or to a member without data",
 
 test("describes the data that a failover may lose", async () => {
   expect(await getOperationMessages(failover("shop-2"), CLUSTER_WITHOUT_QUORUM)).toEqual([
-    "plan: failover: shop-2 only reports the possible data loss; nothing changes without acceptDataLoss: true",
+    "plan: failover: shop-2 only reports the possible data loss; no data is discarded without acceptDataLoss: true",
   ]);
   expect(await getOperationMessages(failover("shop-2", true), CLUSTER_WITHOUT_QUORUM)).toEqual([
     "plan: failover: shop-2 becomes the only member of a new cluster; the other members clone its data",
-    "plan: irreversible: commits that exist only on the unreachable members are lost",
+    "plan: irreversible: commits that exist only on the other members are lost",
   ]);
   expect(await getOperationMessages(failover("shop-2"), ELECTING)).toEqual([
     "plan: failover: the members of shop elect a primary; no data is lost, but they may not choose shop-2",

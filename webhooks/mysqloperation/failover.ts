@@ -30,9 +30,11 @@ export const failoverRules: OperationTypeRules = {
     return request?.acceptDataLoss === true
       ? [
           `failover: ${to} becomes the only member of a new cluster; the other members clone its data`,
-          "irreversible: commits that exist only on the unreachable members are lost",
+          "irreversible: commits that exist only on the other members are lost",
         ]
-      : [`failover: ${to} only reports the possible data loss; nothing changes without acceptDataLoss: true`];
+      : [
+          `failover: ${to} only reports the possible data loss; no data is discarded without acceptDataLoss: true`,
+        ];
   },
 };
 
@@ -40,7 +42,7 @@ type Status = ClusterWithMembers["status"] | undefined;
 
 function hasMajority(status: Status): boolean {
   const { alive = 0, needed = 1 } = status?.quorum ?? {};
-  return alive >= needed;
+  return alive >= needed && status?.needsRecovery !== true;
 }
 
 /** Only a voter that holds data can become the primary. */

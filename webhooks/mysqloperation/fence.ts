@@ -1,3 +1,4 @@
+import { canServeWithout, readAssessedCluster } from "../../api/plan/memberAssessment";
 import { readFencedInstances } from "../../api/kinds/fences";
 import { rejectField, type ValidationProblem } from "../../api/kinds/problem";
 import {
@@ -46,16 +47,19 @@ function rejectPrimaryOrWitness(
 
 /** Checks the instances together, because fencing them one at a time has the same result. */
 function rejectQuorumLoss(
-  { desiredMembers, members, status }: ClusterWithMembers,
+  { cluster, status }: ClusterWithMembers,
   names: readonly string[],
 ): readonly ValidationProblem[] {
   const { alive = 0, needed = 0, voters = 0 } = status.quorum ?? {};
-  const voting = names.filter((name) =>
-    desiredMembers.some((one) => one.name === name && one.kind === "voter"),
+  const assessed = readAssessedCluster(cluster);
+  const counted = names.filter((name) =>
+    assessed.members.some((one) => one.name === name && one.kind === "voter" && one.state !== "Unreachable"),
   );
-  const counted = voting.filter((name) => members.some((one) => one.name === name && one.role !== "unknown"));
-  if (counted.length === 0 || alive - counted.length >= needed) return [];
-  const problem = `${alive} of ${voters} voters are reachable, and the quorum needs ${needed}`;
+  if (canServeWithout(assessed, counted)) return [];
+  const problem =
+    alive - counted.length < needed
+      ? `${alive} of ${voters} voters are reachable, and the quorum needs ${needed}`
+      : "too few of the other members can vote and acknowledge commits";
   const remedy = "Fence fewer instances, or set force: true if writes may stop.";
   return [rejectField(FENCE, problem, { got: counted.join(", "), remedy })];
 }

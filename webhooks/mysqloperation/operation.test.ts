@@ -70,13 +70,13 @@ describe("rejects", () => {
       "rebuild of the last healthy instance",
       rebuild("shop-2"),
       CLUSTER_WITHOUT_QUORUM,
-      "spec.rebuild.instances: has the last healthy copy of the data; got shop-2. Repair another instance first.",
+      "spec.rebuild.instances: may hold the only copy of some commits, because there is no primary; got shop-2. Follow the next step in kubectl porpoise status.",
     ],
     [
       "rebuild of a voter that the quorum needs",
       rebuild("shop-2"),
       ONE_REPLICA_DOWN,
-      "spec.rebuild.instances: 2 of 3 voters are reachable, and the quorum needs all of them; got shop-2. Repair shop-0 first.",
+      "spec.rebuild.instances: is needed for the quorum or to acknowledge commits; got shop-2. Repair shop-0 first.",
     ],
     [
       "rebuild of one of two instances",
@@ -85,7 +85,7 @@ describe("rejects", () => {
         spec: { instances: 2 },
         status: { members: HEALTHY_MEMBERS.slice(0, 2), quorum: { voters: 2, needed: 2, alive: 2 } },
       },
-      "spec.rebuild.instances: 2 of 2 voters are reachable, and the quorum needs all of them; got shop-0. Set spec.instances: 3 first.",
+      "spec.rebuild.instances: is needed for the quorum or to acknowledge commits; got shop-0. Set spec.instances: 3 first.",
     ],
     [
       "rebuild of a witness",
@@ -97,7 +97,7 @@ describe("rejects", () => {
       "rebuild of an instance with errant transactions",
       rebuild("shop-2"),
       WITH_ERRANT,
-      "spec.rebuild.acceptLoss: shop-2 has errant transactions that a rebuild would discard (u:7); got false. Save them first, or set acceptLoss: true.",
+      "spec.rebuild.acceptLoss: shop-2 has errant transactions (u:7) that exist on no other instance; got false. Save them first, or set acceptLoss: true.",
     ],
     [
       "restart of an unknown instance",

@@ -20,8 +20,11 @@ export function describeOperationPlan({
   const known = getClusterWithMembers(facts);
   const lines = (known && RULES_BY_OPERATION_TYPE[type]?.describePlan?.(next, known)) ?? [];
   const [first] = facts.unfinishedOperations ?? [];
+  const exception = ["unfence", "failover", "rebuild"].includes(type) ? ", unless it restores service" : "";
   const queueLines =
-    first === undefined ? [] : [`queue: this operation waits for MySQLOperation ${first} to finish`];
+    first === undefined
+      ? []
+      : [`queue: this operation waits for MySQLOperation ${first} to finish${exception}`];
   return [...queueLines, ...lines, ...describeWindow(next, facts)].map((line) => createPlanEntry(path, line));
 }
 

@@ -1,14 +1,20 @@
+import { describeUncheckedDonor } from "../../api/plan/uncheckedDonor";
+import { decideRebuild, describeRebuildLoss, getRebuildOptions } from "../../api/plan/rebuild";
+import {
+  readAssessedCluster,
+  type AssessedCluster,
+  type AssessedMember,
+} from "../../api/plan/memberAssessment";
 import { readFencedInstances } from "../../api/kinds/fences";
 import { applyClusterDefaults } from "../../api/kinds/mysqlcluster";
-import { getReplacedInstanceName, type MySQLOperationSpec } from "../../api/kinds/mysqloperation";
+import { getReplacedInstanceName, type MySQLOperation } from "../../api/kinds/mysqloperation";
 import { resourceNames as objects } from "../../api/kinds/names";
 import { usesEphemeralStorage } from "../../api/kinds/ephemeralStorage";
-import { rejectField, type ValidationProblem } from "../../api/kinds/problem";
+import { createAdvice, rejectField, type ValidationProblem } from "../../api/kinds/problem";
 import { formatCloneEstimate } from "../common/cloneEstimate";
 import {
   getClusterWithMembers,
   rejectUnknownInstances,
-  listSwitchoverTargets,
   type ClusterWithMembers,
   type OperationAdmissionChange,
 } from "./facts";
@@ -22,8 +28,9 @@ export const rebuildRules: OperationTypeRules = {
     ...rejectUnknownInstances(change, change.next.spec.rebuild?.instances),
     ...validateRebuildTargets(change),
     ...rejectBackupWithoutVolume(change),
+    ...warnUncheckedDonor(change),
   ],
-  describePlan: ({ spec }, known) => describeRebuild(spec.rebuild, known),
+  describePlan: describeRebuild,
 };
 
 /** A backup is restored onto the volume before the pod exists, which needs a persistent volume. */
@@ -42,86 +49,75 @@ function validateRebuildTargets({ next, facts }: OperationAdmissionChange): read
   const { rebuild: request } = next.spec;
   const known = getClusterWithMembers(facts);
   if (!request || !known) return [];
+  const assessed = readAssessedCluster(known.cluster);
   // An automatic replacement also applies to a witness, which has no data to lose.
-  const all = known.desiredMembers
+  return assessed.members
+    .filter(({ name }) => request.instances.includes(name))
     .filter(({ name, kind }) => kind !== "witness" || name !== getReplacedInstanceName(next))
-    .map(({ name }) => name);
-  return request.instances
-    .filter((name) => all.includes(name))
-    .flatMap((name) => validateRebuildTarget(known, name, request.acceptLoss === true).slice(0, 1));
+    .flatMap((target) => {
+      const isFenced = readFencedInstances(known.cluster)[target.name] !== undefined;
+      return validateRebuildTarget(next, assessed, isFenced ? { ...target, state: "Fenced" } : target) ?? [];
+    });
 }
 
 function validateRebuildTarget(
-  known: ClusterWithMembers,
-  name: string,
-  acceptLoss: boolean,
-): ValidationProblem[] {
-  const { desiredMembers, members, status } = known;
-  const refused = (problem: string, remedy: string): ValidationProblem =>
-    rejectField(REBUILD, problem, { got: name, remedy });
-  const kind = desiredMembers.find((one) => one.name === name)?.kind;
-  if (kind === "witness") return [refused("is a witness, which holds no data", "Remove it.")];
-  if (readFencedInstances(known.cluster)[name]) return [refused("is fenced", "Unfence it first.")];
-  if (status.primary === name) return [refused("is the primary", "Switch over first.")];
-  const copies = members.filter((one) => one.ready && one.role !== "witness" && one.name !== name);
-  if (copies.length === 0)
-    return [refused("has the last healthy copy of the data", "Repair another instance first.")];
-  const own = members.find((one) => one.name === name);
-  // The other volumes disappear with their pods, so losing those pods during the clone would lose all data.
-  if (own?.volumeDeleted !== true && copies.every((one) => one.volumeDeleted === true))
-    return [refused("has the only volume that is not deleted", "Wait until StorageHealthy is True.")];
-  return [
-    ...requireSpareVoter(known, name, kind === "learner"),
-    ...rejectErrantTransactionLoss(own?.errant ?? "", name, acceptLoss),
-  ];
-}
-
-function requireSpareVoter(
-  { status, members, desiredMembers }: ClusterWithMembers,
-  name: string,
-  isLearner: boolean,
-): ValidationProblem[] {
-  if (isLearner || !status.quorum) return [];
-  const { alive = 0, needed = 0, voters = 0 } = status.quorum;
-  const counts = members.some((one) => one.name === name && one.role !== "unknown") ? 1 : 0;
-  if (alive - counts >= needed) return [];
-  const unreachable = members
-    .filter(
-      (one) =>
-        one.role === "unknown" && desiredMembers.some((w) => w.name === one.name && w.kind !== "learner"),
-    )
-    .map((one) => one.name);
-  const remedy =
-    unreachable.length > 0 ? `Repair ${unreachable.join(", ")} first.` : "Set spec.instances: 3 first.";
-  return [
-    rejectField(REBUILD, `${alive} of ${voters} voters are reachable, and the quorum needs all of them`, {
-      got: name,
-      remedy,
-    }),
-  ];
-}
-
-function rejectErrantTransactionLoss(errant: string, name: string, acceptLoss: boolean): ValidationProblem[] {
-  if (errant === "" || acceptLoss) return [];
-  const problem = `${name} has errant transactions that a rebuild would discard (${errant})`;
-  return [
-    rejectField(["spec", "rebuild", "acceptLoss"], problem, {
-      got: false,
-      remedy: "Save them first, or set acceptLoss: true.",
-    }),
-  ];
-}
-
-function describeRebuild(
-  { instances: names = [], from }: Partial<NonNullable<MySQLOperationSpec["rebuild"]>> = {},
-  known: ClusterWithMembers,
-): string[] {
-  if (from === "backup") return describeRebuildFromBackup(names);
-  const { cluster, status } = known;
-  const hasDonor = (name: string): boolean => listSwitchoverTargets(known).some((one) => one !== name);
-  const each = names.map(
-    (name) => `rebuild: ${name} is wiped and cloned from ${hasDonor(name) ? "a replica" : "the primary"}`,
+  operation: MySQLOperation,
+  cluster: AssessedCluster,
+  target: AssessedMember,
+): ValidationProblem | undefined {
+  const { instances = [], acceptLoss } = operation.spec.rebuild ?? {};
+  const got = target.name;
+  if (target.kind === "witness")
+    return rejectField(REBUILD, "is a witness, which holds no data", { got, remedy: "Remove it." });
+  const decide = (one: AssessedMember) => decideRebuild(cluster, one, getRebuildOptions(operation));
+  const decision = decide(target);
+  // The operation begins with the member that can be rebuilt, which may unblock this one.
+  const hasFirstStep = cluster.members.some(
+    (one) => one.kind === "voter" && instances.includes(one.name) && !("problem" in decide(one)),
   );
+  if (
+    "problem" in decision &&
+    decision.verdict !== "waiting" &&
+    (decision.verdict === "refused" || !hasFirstStep)
+  )
+    return rejectField(REBUILD, decision.problem, { got, remedy: decision.remedy });
+  const loss = describeRebuildLoss(cluster, target);
+  if (loss === undefined || acceptLoss) return undefined;
+  return rejectField(["spec", "rebuild", "acceptLoss"], `${got} ${loss}`, {
+    got: false,
+    remedy: "Save them first, or set acceptLoss: true.",
+  });
+}
+
+function warnUncheckedDonor({
+  next,
+  facts: { cluster },
+}: OperationAdmissionChange): readonly ValidationProblem[] {
+  if (!cluster || getRebuildOptions(next).needsNewVolume) return [];
+  const warning = describeUncheckedDonor(cluster, next.spec.rebuild?.instances ?? []);
+  return warning === undefined ? [] : [createAdvice(REBUILD, warning)];
+}
+
+function describeRebuild(operation: MySQLOperation, { cluster, status }: ClusterWithMembers): string[] {
+  const { instances: names = [], from } = operation.spec.rebuild ?? {};
+  if (from === "backup") return describeRebuildFromBackup(names);
+  const assessed = readAssessedCluster(cluster);
+  const hasDonor = (name: string): boolean =>
+    assessed.members.some(
+      (one) => one.name !== name && one.kind === "voter" && one.canDonate && !one.elected,
+    );
+  const inPlace = assessed.members
+    .filter((one) => decideRebuild(assessed, one, getRebuildOptions(operation)).verdict === "inPlace")
+    .map(({ name }) => name);
+  const each = names.flatMap((name) => {
+    const source = hasDonor(name) ? "a replica" : "the primary";
+    return inPlace.includes(name)
+      ? [
+          `rebuild: ${name} is cloned in place from ${source}`,
+          `write downtime: until ${name} has been cloned`,
+        ]
+      : [`rebuild: ${name} is wiped and cloned from ${source}`];
+  });
   const { storage, config } = applyClusterDefaults(cluster.spec);
   const donor = names.every(hasDonor) ? "replica" : "primary";
   const cloneCount = names.length;

@@ -1,3 +1,4 @@
+import { needsRebuild, readMemberAssessments } from "../../api/plan/memberAssessment";
 import { listDeletedVoterVolumes, listDeclaredVoters } from "../../api/kinds/members";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { MySQLOperation } from "../../api/kinds/mysqloperation";
@@ -57,6 +58,9 @@ function describeRestart(
   return [
     `restart: ${shown}`,
     ...describeParallelRestarts(targets, cluster.spec),
+    ...readMemberAssessments(cluster)
+      .filter(needsRebuild)
+      .map(({ name }) => `wait: a restart does not repair ${name}; rebuild it to let this operation finish`),
     ...gap,
     ...(alone ? ["write downtime: until the only instance has restarted"] : []),
   ];

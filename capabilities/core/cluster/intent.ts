@@ -108,6 +108,7 @@ export function buildAgentIntent(
     ...buildAccessIntent(cluster.spec),
     ...(keyRotation !== undefined && { keyRotation }),
     ...buildFencingIntent(cluster),
+    ...buildRebuildIntent(cluster),
     ...buildLogIntent(cluster.spec),
     ...buildBinlogLimitIntent(cluster),
     ...buildProxyPoolIntent(cluster.spec),
@@ -175,6 +176,12 @@ function buildFencingIntent(cluster: DefaultedCluster): Pick<ClusterIntent, "fen
     since,
   }));
   return fenced.length === 0 ? {} : { fenced };
+}
+
+/** The reconcile that deletes a volume also writes the status, so the new member's first intent has this. */
+function buildRebuildIntent({ status }: DefaultedCluster): Pick<ClusterIntent, "rebuilding"> {
+  const rebuilding = (status?.members ?? []).filter((one) => one.rebuilding).map(({ name }) => name);
+  return rebuilding.length === 0 ? {} : { rebuilding };
 }
 
 function toIntentMember({ name, kind, group, delay }: DeclaredMember): DesiredMember {

@@ -84,6 +84,8 @@ export interface ObservedClusterState {
   /** The running MySQLOperation. */
   readonly operation: {
     readonly name: string;
+    /** The instances that this and the queued operations have yet to rebuild. */
+    readonly rebuilding?: readonly string[];
     /** A switchover was just requested, and no new primary has been observed yet. */
     readonly isSwitchingOver?: boolean;
     /** The operation needs a rolling restart. Its own `at` decides when, so no maintenance window applies. */

@@ -43,6 +43,6 @@ function buildStopStartEvents({ before, after }: ClusterStatusChange): ClusterEv
     ];
   const wasStopped = findClusterCondition(before, "Available")?.reason === "Stopped";
   if (!wasStopped || findClusterCondition(after, "Available")?.status !== "True") return [];
-  const message = `Started the cluster: ${after.primary ?? ""} is accepting writes in term ${after.term ?? 0}.`;
+  const message = `Started the cluster: ${after.primary ?? ""} is the primary in term ${after.term ?? 0}.`;
   return [{ reason: "Started", message }];
 }

@@ -60,13 +60,16 @@ test("populates exactly the status fields that the CRD describes", () => {
   const observed: Partial<ObservedClusterState> = {
     instances: [
       instance("shop-0", { ...own, role: "primary", quorum, lastFailover, site, lossy: true }),
-      instance("shop-1", { ...own, discarded }),
+      instance("shop-1", { ...own, discarded, rebuildsInPlace: true }),
       instance("shop-2"),
     ],
+    operation: { name: "repair", rebuilding: ["shop-2"] },
     secretProblems: { sourceMismatch: "shop-root is not the writer's" },
     options: { max_connections: "200" },
     proxies: { desired: 2, ready: 1, isServing: true, isRoutedToProxies: true, routing: "Local" },
-    replacements: [{ name: "shop-2", reason: "Removing", message: "The old voter is being removed." }],
+    replacements: [
+      { name: "shop-2", reason: "Removing", message: "The old voter is being removed.", donor: "shop-1" },
+    ],
     sourceCluster: { name: "dc1/shop", intent: { clusterId: "d" } },
     volumes: [
       {
@@ -107,6 +110,8 @@ test("populates exactly the status fields that the CRD describes", () => {
       { name: "shop-2", role: "replica" as const, ready: true, restartingSince: "2026-11-21T11:59:00Z" },
     ],
   };
+  const suspectPage = { file: "a.ibd", space: 2, offset: 0, length: 16_384, sha256: "0a" };
+  const pageChecks = [{ instance: "shop-2", serverUuid: "u", startTime: at, passed: false, suspectPage }];
   const use = {
     clusterId: "a",
     replaced: true,
@@ -125,7 +130,7 @@ test("populates exactly the status fields that the CRD describes", () => {
     status: {
       ...former,
       clusterId: "c",
-      backup: { timelineStarts: [at], timelineEnds: [at] },
+      backup: { timelineStarts: [at], timelineEnds: [at], pageChecks },
       access: { approvals },
     },
   };
@@ -153,10 +158,20 @@ test("populates exactly the status fields that the CRD describes", () => {
     settings: SAMPLE_CONTROLLER_SETTINGS,
     now: new Date(at),
   });
+  const { needsRecovery, nextStep } = computeTestClusterStatus(cluster, {
+    ...ids,
+    observed: {
+      instances: [instance("shop-0", { ready: false, disk: { ...disk, freeBytes: 0 } }), instance("shop-1")],
+    },
+    settings: SAMPLE_CONTROLLER_SETTINGS,
+    now: new Date(at),
+  });
   const filled = listPopulatedPaths({
     ...withAccessApprovals(cluster, status),
     bootstrapError,
     unavailableSince,
+    needsRecovery,
+    nextStep,
   });
   expect([...new Set(filled)].sort()).toEqual(wanted.sort());
 });

@@ -43,7 +43,7 @@ export function listMembershipChanges({
  * voted out so that writes can continue. That is a failure, not a scale-out.
  */
 function isJoining({ name, kind, member }: ObservedInstance, members: ClusterMembers): boolean {
-  if (kind === "learner" || members.hasVote(name)) return false;
+  if (kind === "learner" || members.hasVote(name) || members.hasDroppedOut(name)) return false;
   return member !== undefined || !members.all.some((one) => one.kind === "witness");
 }
 

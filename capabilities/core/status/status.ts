@@ -1,4 +1,5 @@
 /** Builds a MySQLCluster's status from the reconcilers' observations. */
+import { appendNextStep, chooseNextStep } from "./nextStep";
 import { getBackupFolder } from "../../../api/kinds/backupFolder";
 import { LABEL } from "../../../api/kinds/labels";
 import { INSTANCES_GROUP } from "../../../api/kinds/members";
@@ -44,11 +45,14 @@ export function buildClusterStatus(
   const facts: ClusterStatusContext = { ...input, cluster, members };
   const hasStore = (cluster.spec.backup?.stores ?? []).length > 0;
   const parts = reconcilers.map((reconciler) => reconciler.status?.(facts));
+  const conditions = buildClusterConditions(reconcilers, facts);
+  const nextStep = chooseNextStep(facts, conditions);
   return {
     ...mergeStatusParts(parts),
     phase: determineClusterPhase(cluster, members, areVotersBlocked(original) ? input : original),
     observedGeneration: cluster.metadata.generation,
-    conditions: buildClusterConditions(reconcilers, facts),
+    conditions: conditions.map((condition) => appendNextStep(condition, nextStep)),
+    nextStep,
     selector: `${LABEL.cluster}=${cluster.metadata.name},${LABEL.component}=instance,!${LABEL.pool}`,
     image: resolveComponentImage("engine", cluster.spec, settings.images),
     clusterId,

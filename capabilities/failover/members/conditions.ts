@@ -139,11 +139,7 @@ function explainMissingPrimary(facts: ClusterStatusContext): ConditionFinding {
   if (quorum.alive < quorum.needed) {
     const text = `No quorum: ${describeLiveVoters(quorum)}, but ${formatCount(quorum.needed, "is", "are")} required`;
     const reason = isLost ? " (data volume is empty)" : "";
-    return falseCondition(
-      "Available",
-      "NoQuorum",
-      `${text}. Missing: ${missingVoters.join(", ")}${reason}.${describeFencedMembers(members)}`,
-    );
+    return falseCondition("Available", "NoQuorum", `${text}. Missing: ${missingVoters.join(", ")}${reason}.`);
   }
   const text = `No primary is available yet (highest term: ${getHighestTerm(statuses)}). ${cause ?? describeInstanceStates(all)}.`;
   return falseCondition("Available", "NoPrimary", text);
@@ -169,18 +165,11 @@ function buildHiddenQuorumCondition({
 const describeLiveVoters = ({ alive, voters }: ClusterStatusContext["members"]["quorum"]): string =>
   `${alive} of ${formatCount(voters, "voter")} ${alive === 1 ? "is" : "are"} available`;
 
-function describeFencedMembers({ all }: ClusterStatusContext["members"]): string {
-  const names = all.filter(({ member }) => member?.fenced).map(({ name }) => name);
-  return names.length === 0
-    ? ""
-    : ` Fenced: ${names.join(", ")}. To unfence, run: kubectl porpoise unfence ${names.join(" ")}`;
-}
-
 function describeStoppedAvailability(writers: readonly MemberStatus[]): ConditionFinding {
   return writers.length > 0
     ? trueCondition(
         "Available",
-        writers.map(({ name }) => `${name} is about to stop accepting writes.`).join(" "),
+        writers.map(({ name }) => `${name} is about to disconnect its clients.`).join(" "),
       )
     : falseCondition(
         "Available",
@@ -230,6 +219,12 @@ const isSpareVoterRestarting = (facts: ClusterStatusContext, spare: number): boo
   isOnlyRestarting(facts) &&
   listRestartingInstances(facts).some(({ kind }) => kind !== "learner");
 
+/** A group, or a primary with a witness, carries on alone. */
+function describeSingleCopy({ members: { leader } }: ClusterStatusContext): string {
+  const { voters = [], witnesses = [] } = leader?.configuration ?? {};
+  return voters.length - witnesses.length === 1 ? ` New commits have only one copy, on ${leader?.name}.` : "";
+}
+
 function evaluateFaultTolerance(facts: ClusterStatusContext): ConditionFinding {
   const { members } = facts;
   if (areAllVolumesEmpty(facts))
@@ -246,22 +241,22 @@ function evaluateFaultTolerance(facts: ClusterStatusContext): ConditionFinding {
       "SingleInstance",
       "The cluster has a single instance, and is unavailable if it fails.",
     );
+  const { available, impaired } = assessVoterCapacity(facts);
+  const problems = impaired.map(({ name, problem }) => ` ${name} ${problem}.`).join("");
   if (desiredVoters === 2 && voters <= 2) {
     const remedy = facts.cluster.spec.topology === "group" ? "Set spec.instances: 3" : "Add spec.witness: {}";
     const risk = "If either fails, writes stop and no failover is possible.";
     return falseCondition(
       "FaultTolerant",
       "TwoVoters",
-      `The cluster has two voters and no witness. ${risk} ${remedy}.`,
+      `The cluster has two voters and no witness.${problems}${describeSingleCopy(facts)} ${risk} ${remedy}.`,
     );
   }
-  const { available, impaired } = assessVoterCapacity(facts);
   const spare = available - needed;
   const count = describeLiveVoters({ voters, needed, alive: available });
-  const problems = impaired.map(({ name, problem }) => ` ${name} ${problem}.`).join("");
   if (spare < 1) {
     const out = voters < desiredVoters ? ` (the spec requests ${desiredVoters})` : "";
-    const text = `${count}${out}.${problems} The cluster cannot tolerate another failure.`;
+    const text = `${count}${out}.${problems}${describeSingleCopy(facts)} The cluster cannot tolerate another failure.`;
     const reason = isSpareVoterRestarting(facts, spare) ? "Restarting" : "NoSpareVoter";
     return falseCondition("FaultTolerant", reason, text);
   }

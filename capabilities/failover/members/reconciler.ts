@@ -39,6 +39,6 @@ function buildQuorumEvents({ before, after }: ClusterStatusChange): ClusterEvent
   const isBack =
     was === "NoQuorum" && after.primary !== undefined && ["Ready", "Degraded", "Updating"].includes(is ?? "");
   if (!isBack) return [];
-  const message = `Quorum restored: ${after.primary ?? ""} is accepting writes in term ${after.term ?? 0}.`;
+  const message = `Quorum restored: ${after.primary ?? ""} is the primary in term ${after.term ?? 0}.`;
   return [{ reason: "QuorumRegained", message }];
 }

@@ -34,15 +34,31 @@ export function buildMembersStatus(facts: ClusterStatusContext): Partial<Cluster
     commits: members.writer && describeCommitMode(members.writer),
     version: members.writer?.mysqlVersion ?? previous?.version ?? String(cluster.spec.version),
     quorum: members.quorum,
-    members: instances.map((instance) => ({
-      ...buildMemberEntry(instance, facts),
-      assessment: toPublishedAssessment(members.getAssessment(instance.name)),
-      ...(instance.volumeDeleted && { volumeDeleted: true }),
-    })),
+    needsRecovery: isRecoveryNeeded(facts) || undefined,
+    members: buildMemberEntries(facts),
     unavailableSince: getUnavailableSince(facts),
     lastFailover,
     lastSwitchover: getLastSwitchover(lastFailover, previous),
   };
+}
+
+/** Members that the controller cannot reach may be serving. */
+const isRecoveryNeeded = ({ initialised, members }: ClusterStatusContext): boolean =>
+  initialised && members.statuses.length > 0 && members.needsRecovery;
+
+function buildMemberEntries(facts: ClusterStatusContext): readonly Member[] {
+  const { cluster, members, observed } = facts;
+  // A reconcile that could not observe the instances must not forget which volumes to protect.
+  if (!observed.instances)
+    return (cluster.status?.members ?? []).filter(
+      ({ assessment }) => assessment?.uniqueCommits !== undefined,
+    );
+  return observed.instances.map((instance) => ({
+    ...buildMemberEntry(instance, facts),
+    assessment: toPublishedAssessment(members.getAssessment(instance.name)),
+    ...(instance.volumeDeleted && { volumeDeleted: true }),
+    ...(observed.operation?.rebuilding?.includes(instance.name) && { rebuilding: true }),
+  }));
 }
 
 function toPublishedAssessment(member: AssessedMember | undefined): Member["assessment"] {

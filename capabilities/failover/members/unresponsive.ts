@@ -1,15 +1,14 @@
 /** Tracks how long a member has been unresponsive, and advises on replacing it. */
+import { describeRebuildLoss } from "../../../api/plan/rebuild";
+import { listMemberClaims, PRESUMED_LOST_AFTER_MS } from "../../core/status/nextStep";
 import { formatDuration } from "../../../api/kinds/duration";
 import { resourceNames } from "../../../api/kinds/names";
 import { usesEphemeralStorage } from "../../../api/kinds/ephemeralStorage";
-import { listExtraVolumes } from "../../../api/plan/extraVolumes";
 import { isStopRequested } from "../../core/cluster/cluster";
 import { formatRfc3339 } from "../../../lib/kube/time";
 import type { ClusterStatusContext } from "../../core/reconciler/statusFacts";
 import type { ObservedInstance } from "../../core/cluster/instance";
 
-/** Long enough for a pod to be rescheduled, an image to be pulled or a node to reboot. */
-const PRESUMED_LOST_AFTER_MS = 300_000;
 const MINUTE_MS = 60_000;
 /** The limit in the CRD schema. */
 const MAX_PHASE_LENGTH = 256;
@@ -43,16 +42,13 @@ export function describeLostMember(
   const where = instance.pod?.node === undefined ? "" : ` on ${instance.pod.node}`;
   // Without a primary, an unresponsive member may be the only one with some acknowledged commits. The
   // controller itself may also be partitioned.
-  if (facts.members.leader === undefined)
+  const { leader, assessed, getAssessment } = facts.members;
+  const assessment = getAssessment(name);
+  if (leader === undefined || (assessment && describeRebuildLoss(assessed, assessment) !== undefined))
     return `unresponsive for ${minutes}${where}. Bring it back online, and do not delete its volume: it may hold the only copy of some commits`;
   if (usesEphemeralStorage(facts.cluster.spec))
     return `unresponsive for ${minutes}${where}. If it is permanently lost, run: kubectl delete pod ${resourceNames.pod(name)} --force`;
-  // Each of its volumes may be tied to the node.
-  const extra = instance.kind === "witness" ? [] : listExtraVolumes(facts.cluster.spec.storage);
-  const claims = [
-    resourceNames.dataVolume(name),
-    ...extra.map((one) => resourceNames.extraVolume(name, one.name)),
-  ].join(" ");
+  const claims = listMemberClaims(instance, facts).join(" ");
   const commands = `kubectl delete pvc ${claims} --wait=false; kubectl delete pod ${resourceNames.pod(name)} --force`;
   const text = `unresponsive for ${minutes}${where}. If it is permanently lost, run: ${commands}`;
   // A command that is truncated in the status would delete too little.

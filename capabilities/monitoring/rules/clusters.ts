@@ -147,11 +147,12 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
   {
     name: "PorpoiseReplicationStopped",
     severity: "warning",
-    expr: `min ${BY_MEMBER} (avg_over_time(mysql_slave_status_replica_sql_running{$matchers,role=~"replica|learner"}[3m])) < 0.5`,
+    expr: `min ${BY_MEMBER} (avg_over_time(mysql_slave_status_replica_sql_running{$matchers,role=~"replica|learner"}[3m])) < 0.5 or max ${BY_MEMBER} (porpoise_applier_stopped{$matchers}) == 1`,
     // The average bridges retries and missed scrapes. This delay exceeds its window, so one sample cannot fire.
     for: "4m",
     summary: `The replication SQL thread has stopped on replica ${MEMBER}.`,
-    remedy: "Run kubectl porpoise status to see the replication error.",
+    remedy:
+      "Run kubectl porpoise status to see the replication error and the command that repairs the replica.",
     runbookPage: "troubleshooting.md#symptoms",
   },
   {

@@ -17,7 +17,7 @@ import {
   type OperationSituation,
 } from "../decision";
 import { determineStage, getMemberKey, rebuildProcedure } from "../rebuild";
-import type { RebuildFacts, WipeVolumeEffect } from "../rebuildVolumes";
+import type { RebuildFacts, RebuildEffect } from "../rebuildVolumes";
 import type { StepPhase, OperationStepState } from "../status";
 import { findMemberBlocker, findMissingCopies } from "./eligibility";
 import { checkPlacement, type PlacementVerdict } from "./placement";
@@ -33,7 +33,7 @@ interface ReplacementFacts extends RebuildFacts {
   readonly verdict?: PlacementVerdict;
 }
 type ReplacementSituation = OperationSituation & ReplacementFacts;
-type Decision = OperationDecision<WipeVolumeEffect>;
+type Decision = OperationDecision<RebuildEffect>;
 
 /**
  * The instance stays out of the agents' intent until its new member responds. Otherwise the old member could
@@ -46,7 +46,7 @@ export const isRemovingOldMember = ({ status: { steps = [], before = {} } = {} }
 const findReplacedInstance = ({ operation, members }: OperationSituation): ObservedInstance | undefined =>
   members.all.find(({ name }) => name === getReplacedInstanceName(operation));
 
-export const rebuildOrReplaceProcedure: OperationProcedure<ReplacementFacts, WipeVolumeEffect> = {
+export const rebuildOrReplaceProcedure: OperationProcedure<ReplacementFacts, RebuildEffect> = {
   ...rebuildProcedure,
   async readFacts(context, situation) {
     const facts = await rebuildProcedure.readFacts(context, situation);
@@ -95,7 +95,11 @@ function decideReplacement(situation: ReplacementSituation, instance: ObservedIn
   const blocker = findMissingCopies(situation, instance);
   if (blocker) return { steps, waitsFor: quoteBlocker(blocker.message) };
   const force = instance.member === undefined && instance.pod?.isStuckTerminating === true;
-  return { ...rebuild, steps, effect: rebuild.effect && { ...rebuild.effect, force } };
+  return {
+    ...rebuild,
+    steps,
+    effect: isWipe(rebuild.effect) ? { ...rebuild.effect, force } : undefined,
+  };
 }
 
 /** Until the volume is deleted, cancelling undoes everything, because the leader adds the member again. */
@@ -127,7 +131,7 @@ function prepareDeletion(
     const detail = describeMembershipWait(members.leader);
     return wait(`the primary to remove ${name} from the voters${detail === undefined ? "" : ` (${detail})`}`);
   }
-  if (!rebuild.effect)
+  if (!isWipe(rebuild.effect))
     return rebuild.finalOutcome
       ? { steps, finalOutcome: rebuild.finalOutcome }
       : wait(rebuild.waitsFor ?? name);
@@ -150,6 +154,9 @@ const withRemovalStep = (
   steps: readonly OperationStepState[],
 ): readonly OperationStepState[] =>
   kind === "learner" ? steps : [{ name: `${REMOVAL_STEP_PREFIX}${name}`, phase }, ...steps];
+
+/** A replacement never clones in place. */
+const isWipe = (effect: RebuildEffect | undefined) => effect?.action === "wipe";
 
 const quoteBlocker = (message: string): string => `the replacement to become possible (${message})`;
 

@@ -155,7 +155,7 @@ describe("starting a cluster", () => {
     harness.simulateHealthyMembers();
     await harness.reconcile();
     expect(phase()).toBe("Ready");
-    expect(harness.events("Started")).toEqual(["Started the cluster: shop-0 is accepting writes in term 1."]);
+    expect(harness.events("Started")).toEqual(["Started the cluster: shop-0 is the primary in term 1."]);
     expect(harness.events("QuorumLost")).toEqual([]);
     const stoppedFlags = [...harness.agents.intents.values()].map((intents) => intents.at(-1)?.stopped);
     expect(stoppedFlags).toEqual([undefined, undefined, undefined]);

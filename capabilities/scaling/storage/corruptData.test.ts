@@ -60,6 +60,9 @@ test.each([
 
 test("the report stays while the member does not respond, and ends when it is intact", () => {
   const before = computeStatus([{}, corrupt("a.b"), {}]);
-  expect(findCondition(computeStatus([{}, null, {}], before))).toEqual(findCondition(before));
+  expect(findCondition(computeStatus([{}, null, {}], before))).toEqual({
+    ...findCondition(before),
+    message: findCondition(before)?.message.split(" Next step: ")[0],
+  });
   expect(findCondition(computeStatus([{}, {}, null], before))?.status).toBe("True");
 });

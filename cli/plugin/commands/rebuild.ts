@@ -4,7 +4,7 @@ import { defineCommand } from "../framework/command";
 
 export const rebuildCommand = defineCommand({
   name: "rebuild",
-  help: "Delete an instance's volume and restore its data onto a new one",
+  help: "Replace an instance's data with a clone or a backup",
   args: [{ name: "INSTANCE" }],
   flags: {
     from: {
@@ -20,7 +20,7 @@ export const rebuildCommand = defineCommand({
     },
     force: {
       type: "boolean",
-      help: "Proceed even if other instances are not ready, as long as quorum is kept.",
+      help: "Proceed even if other instances are not ready. For a damaged instance, writes may stop.",
     },
     ...OPERATION_FLAGS,
   },

@@ -39,7 +39,7 @@ export const recoverCommand = defineCommand({
   args: [{ name: "CLUSTER" }],
   flags: FLAGS,
   description: [
-    "Try to bring back one of the lost members first, because that loses no data. This command queries every member, selects the most up-to-date one, reports the possible data loss and asks for confirmation.",
+    "Try to bring back one of the lost members first, because that loses no data. This command queries every member, selects the most up-to-date one, reports the possible data loss and asks for confirmation if there is any. It also works if a majority responds but no intact member can be elected.",
     "It contacts the agents directly, so it requires permission to create pods/exec.",
   ],
   examples: `
@@ -65,7 +65,7 @@ kubectl porpoise recover shop`,
       );
     call.output.printLines(formatRecoveryProposal(best));
     if (call.flags["dry-run"]) return CLI_EXIT_CODES.done;
-    await confirmByTypingName(call, name);
+    if (!best.plan.lossless) await confirmByTypingName(call, name);
     const done = await executeRecoveryPlan(
       call,
       { cluster: name, namespace, instance: best.instance },

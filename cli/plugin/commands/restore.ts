@@ -12,13 +12,14 @@ import { waitForCompletion } from "../actions/waitForCompletion";
 import { formatKubectlDelete } from "../actions/names";
 import { getConditionMessage } from "../actions/progress";
 import { resolveClusterArgument } from "../framework/clusters";
-import { CLI_EXIT_CODES, CliError } from "../framework/errors";
+import { CLI_EXIT_CODES, CliError, createUsageError } from "../framework/errors";
 import { defineCommand, type CommandInvocation } from "../framework/command";
 import { selectBaseBackup } from "../restore/backups";
 import {
   getRestoreConclusionProgress,
   buildRestoredCluster,
   buildInPlaceRestore,
+  buildRestoreFromSource,
   getRestoreProgress,
   type BackupAndRecoveryTarget,
 } from "../restore/objects";
@@ -58,6 +59,10 @@ const FLAGS = {
     valueName: "DATABASE.TABLE",
     multiple: true,
     help: "Restore only this table, while the others stay available.",
+  },
+  "from-source": {
+    type: "boolean",
+    help: "Replace a replica cluster's data with a new clone of its source cluster, instead of restoring a backup.",
   },
   conclude: {
     type: "string",
@@ -99,6 +104,7 @@ kubectl porpoise restore shop --conclude=accept`,
     const target = parseRecoveryTarget(to, { nowMs, zone: getLocalTimeZone(call.host.environment) });
     const cluster = await resolveClusterArgument(call, call.args[0]);
     if (conclusion !== undefined) return concludeRestore(call, cluster, conclusion as Conclusion);
+    if (call.flags["from-source"]) return restoreFromSource(call, cluster);
     const backup = await resolveBaseBackup(call, cluster, { to: target.to, skipGtids });
     call.output.printNotice(`Recovery target: ${target.description}`);
     call.output.printNotice(
@@ -151,6 +157,30 @@ async function restoreIntoNewCluster(call: RestoreCall, object: MySQLCluster): P
     getProgress: getClusterCreationProgress,
     cancelCommand: formatKubectlDelete(object.kind, object.metadata),
     listNextSteps: () => [`To check the data, run: kubectl porpoise sql ${name} -n ${namespace}`],
+  });
+}
+
+async function restoreFromSource(call: RestoreCall, cluster: MySQLCluster): Promise<number> {
+  const { name, namespace } = cluster.metadata;
+  const { to, backup, into, database, table } = call.flags;
+  if ([to, backup, into, database, table].flat().some((value) => value !== undefined))
+    throw createUsageError(
+      "--from-source cannot be combined with --to, --backup, --into, --database or --table",
+    );
+  if (!call.flags["dry-run"]) {
+    call.output.printNotice(
+      `This replaces all data of cluster ${name} in namespace ${namespace} with a clone of its source, and cannot be reverted. Transactions that the source lacks are lost.`,
+    );
+    await confirmByTypingName(call, name);
+  }
+  const object = buildRestoreFromSource(cluster, call.host.nowMs());
+  return createResourceAndWait(call, {
+    object,
+    getProgress: getRestoreProgress,
+    cancelCommand: formatKubectlDelete(object.kind, object.metadata),
+    listNextSteps: () => [
+      `To delete the previous data, run: kubectl porpoise restore ${name} -n ${namespace} --conclude=accept`,
+    ],
   });
 }
 

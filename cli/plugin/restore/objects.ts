@@ -57,6 +57,16 @@ export function buildInPlaceRestore(
   };
 }
 
+export const buildRestoreFromSource = (
+  { metadata: { name, namespace } }: Pick<MySQLCluster, "metadata">,
+  nowMs: number,
+): MySQLRestore => ({
+  apiVersion: API_VERSION,
+  kind: MYSQLRESTORE_KIND,
+  metadata: { name: `${name}-${formatNameTimestamp(nowMs)}`, namespace },
+  spec: { cluster: name, confirm: name, followed: true },
+});
+
 /**
  * The fields needed to run the restored data like the original. Services and their addresses stay with the
  * original cluster.

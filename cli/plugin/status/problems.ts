@@ -1,5 +1,7 @@
 /** Lists a cluster's unhealthy conditions, each with a recommended action. */
 import {
+  isAboutMembers,
+  NEXT_STEP_INTRODUCTION,
   CONDITION_REASONS,
   HEALTHY_REASON,
   isConditionAbnormal,
@@ -10,7 +12,10 @@ import {
 import type { MySQLCluster, MySQLClusterStatusConditionsItem } from "../../../api/kinds/mysqlcluster";
 
 const NO_ACTION = "none, this resolves automatically";
-const FIX_REPORTED = "fix the problem described in the message";
+/** Stands for the cluster's name and namespace in a command. */
+const CLUSTER = "{cluster}";
+const SHOW_LOGS = `kubectl porpoise logs ${CLUSTER}`;
+const EDIT_SPEC = `kubectl edit mysql ${CLUSTER}`;
 const CHECK_RENEWAL = "check that the controller is running and can renew the certificate";
 
 /** PrimaryReachable is Unknown with these reasons, which is normal behind a NetworkPolicy. */
@@ -31,14 +36,13 @@ const ACTION_BY_REASON: Readonly<Record<ClusterReason, string>> = {
   Restarting: NO_ACTION,
   Restoring: NO_ACTION,
   Growing: NO_ACTION,
-  Lagging: "wait for the replica to catch up, or fix the cause in the message",
+  Lagging: `wait for the replica to catch up; to find sessions that block it, run: kubectl porpoise sessions ${CLUSTER}`,
   NotPublished: NO_ACTION,
   ServiceUnreachable:
     "check the network to the primary Service; switch over if only the primary's node is affected",
   RestartPending: "none, unless spec.update.strategy is onDelete; in that case, delete the pods",
   WindowPending: "none, the change is applied in the next maintenance window",
-  NoPrimary:
-    "if this lasts more than a few seconds, fix the cause in the message; with spec.failover.auto off, fail over manually",
+  NoPrimary: `wait for the election or bring back a missing member, and do not delete any volume; for details, run: ${SHOW_LOGS}`,
   NoQuorum: "bring back one of the listed members, and do not delete any volume",
   CertificateMismatch: "restore the CA Secret, or wait for the pods to load the new certificates",
   NoSpareVoter: "bring back the missing member",
@@ -50,9 +54,10 @@ const ACTION_BY_REASON: Readonly<Record<ClusterReason, string>> = {
   ExternalAcknowledger: "make the external replica asynchronous",
   DataSafetyFixMissing: "set spec.update.agent to now",
   LossyAsync: "set spec.topology to raft if a failover must not lose commits",
-  ReadOnly: "set spec.readOnly to false to accept writes",
+  ReadOnly:
+    "if spec.readOnly is set, set it to false to accept writes; otherwise, see status.replicaOf.message",
   Stopped: "set spec.stopped to false to start the cluster",
-  Broken: FIX_REPORTED,
+  Broken: `wait for the member, or for the repair command that appears here; to follow it, run: ${SHOW_LOGS}`,
   Diverged: "review the errant transactions (docs/recover.md)",
   BlockedBySession: "end the blocking transaction in its application, or run the command in the message",
   Rejected: "correct the rejected setting",
@@ -61,10 +66,10 @@ const ACTION_BY_REASON: Readonly<Record<ClusterReason, string>> = {
   Filling: "free up space or expand the volumes",
   Full: "free up space or expand the volumes",
   SlowDisk: "follow the instructions in the message (docs/failover.md)",
-  WriteProbeFailed: FIX_REPORTED,
+  WriteProbeFailed: `if clients cannot write either, run: kubectl porpoise switchover ${CLUSTER}`,
   Deleted: "follow the instructions in the message",
   Corrupt: "follow the instructions in the message (docs/storage.md)",
-  GrowFailed: FIX_REPORTED,
+  GrowFailed: `ask your storage administrator to let the volume expand, or revert spec.storage.size with: ${EDIT_SPEC}`,
   NoStore: "add a backup store to spec.backup.stores",
   ArchiveGap: "take a new backup",
   ArchiveBehind: "check the backup store and the archive pod",
@@ -87,14 +92,15 @@ const ACTION_BY_REASON: Readonly<Record<ClusterReason, string>> = {
   PreflightFailed: "correct the field that the message names, or revert the change",
   ContainerFailing: "read the log of the container, then correct or remove it",
   AgentUnreachable: "check the network between the controller and the MySQL pods",
-  RestoreFailed: FIX_REPORTED,
-  InitFailed: FIX_REPORTED,
-  CheckOnly: FIX_REPORTED,
+  RestoreFailed:
+    "make the backup and its store available, after which the restore is retried (docs/restore.md)",
+  InitFailed: "correct the SQL files or the source server that spec.bootstrap names (docs/dumps.md)",
+  CheckOnly: `remove checkOnly to start the copy; to read the report first, run: kubectl porpoise preflight ${CLUSTER}`,
   Checking: NO_ACTION,
   ProblemsFound: "apply the fixes in the report of kubectl porpoise preflight",
-  Error: FIX_REPORTED,
+  Error: `check the address and credentials of the source server, then run: kubectl porpoise preflight ${CLUSTER}`,
   WrittenAfterCutover: "stop the clients of the former source, and copy their changes (docs/migration.md)",
-  StartupFailed: FIX_REPORTED,
+  StartupFailed: `correct the option, key or table that the error names; for the full error, run: ${SHOW_LOGS}`,
   OutOfMemory: "raise spec.resources.limits.memory",
   PlainTablespaces: "encrypt or drop the listed tables",
   FinalBackup: "if the final backup is failing, fix the cause or skip it (docs/backup.md)",
@@ -126,9 +132,25 @@ export const listClusterProgress = ({ status: { conditions = [] } = {} }: MySQLC
     .filter((one) => (one.type === "Available" || one.type === "Reconciling") && isProgress(one))
     .map(({ message }) => message);
 
-export function listClusterProblems({
-  status: { phase, conditions = [] } = {},
-}: MySQLCluster): ClusterProblem[] {
+function chooseAction(
+  { metadata, status }: MySQLCluster,
+  condition: MySQLClusterStatusConditionsItem,
+): string {
+  const { nextStep } = status ?? {};
+  if (nextStep && isAboutMembers(condition)) return `${nextStep.message} Run: ${nextStep.command}`;
+  // Such a message, as from a replica cluster, ends with its own command.
+  if (
+    condition.reason === "Broken" &&
+    (condition.type === "Stalled" || condition.message.includes("kubectl "))
+  )
+    return "follow the instructions in the message";
+  const action =
+    (ACTION_BY_REASON as Readonly<Record<string, string>>)[condition.reason] ?? "see the message";
+  return action.replace(CLUSTER, `${metadata.name} -n ${metadata.namespace}`);
+}
+
+export function listClusterProblems(cluster: MySQLCluster): ClusterProblem[] {
+  const { phase, conditions = [] } = cluster.status ?? {};
   // Many conditions of a stopped cluster are Unknown, which is expected and not a problem.
   const candidates = conditions.filter(
     (one) => !isUnknownConditionType(one) && ![HEALTHY_REASON, ...UNPROBED_REASONS].includes(one.reason),
@@ -140,11 +162,11 @@ export function listClusterProblems({
   return bad
     .filter((one) => !isRepeated(one) && !isProgress(one))
     .filter(({ reason }) => reason !== "RestartPending" || phase !== "Updating")
-    .map(({ type, reason, message, lastTransitionTime }) => ({
-      conditionType: type,
-      reason,
-      message,
-      since: lastTransitionTime,
-      action: (ACTION_BY_REASON as Readonly<Record<string, string>>)[reason] ?? "see the message",
+    .map((one) => ({
+      conditionType: one.type,
+      reason: one.reason,
+      message: one.message.split(NEXT_STEP_INTRODUCTION)[0] ?? "",
+      since: one.lastTransitionTime,
+      action: chooseAction(cluster, one),
     }));
 }

@@ -10,7 +10,7 @@ function buildCluster(phase: string, reasons: Readonly<Record<string, string>>):
     status: type === "Reconciling" ? "True" : "False",
     message: `${type} message`,
   }));
-  return { status: { phase, conditions } } as never;
+  return { metadata: { name: "shop", namespace: "retail" }, status: { phase, conditions } } as never;
 }
 
 test("a rolling restart is one line of progress, and other problems remain visible", () => {

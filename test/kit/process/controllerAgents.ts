@@ -64,6 +64,10 @@ export function createLoopbackAgentClient(cluster: LoopbackCluster): AgentClient
       const { status, body } = await send(address, "POST", "/v1/recover", request);
       return parseRecoveryResultResponse(status, body);
     },
+    async rebuild(address, _, request) {
+      const { status, body } = await send(address, "POST", "/v1/rebuild", request);
+      if (status !== 204) throw new Error(body);
+    },
     upgradeAgent: () => Promise.reject(new Error("the test controller does not support agent updates")),
     async checkUpgrade(address, _, series) {
       const { findings } = parseUpgradeCheckResponse(await sendForBody(address, "GET", `/v1/gone/${series}`));

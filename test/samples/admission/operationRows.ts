@@ -70,14 +70,14 @@ export const OPERATION_REJECTION_ROWS: readonly AdmissionDocRow[] = [
     existing: [clusterFixture({}, { status: NO_QUORUM_STATUS })],
     create: operation("rebuild", { rebuild: { instances: ["shop-2"] } }),
     expectedMessage:
-      "spec.rebuild.instances: has the last healthy copy of the data; got shop-2. Repair another instance first.",
+      "spec.rebuild.instances: may hold the only copy of some commits, because there is no primary; got shop-2. Follow the next step in kubectl porpoise status.",
   },
   {
     description: "a rebuild of a voter that the quorum needs",
     existing: [clusterFixture({}, { status: ONE_MEMBER_DOWN_STATUS })],
     create: operation("rebuild", { rebuild: { instances: ["shop-2"] } }),
     expectedMessage:
-      "spec.rebuild.instances: 2 of 3 voters are reachable, and the quorum needs all of them; got shop-2. Repair shop-0 first.",
+      "spec.rebuild.instances: is needed for the quorum or to acknowledge commits; got shop-2. Repair shop-0 first.",
   },
   {
     description:

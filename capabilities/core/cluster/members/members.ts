@@ -2,7 +2,14 @@
  * The view of a cluster's members that all reconcilers share: which is the primary, which are healthy, and
  * which can be disrupted. Knowledge of elections, terms and votes stays in this folder.
  */
-import { assessMembers, type AssessedMember } from "../../../../api/plan/memberAssessment";
+import { buildElectorate, canElectPrimary } from "../../../../api/plan/recovery";
+import {
+  canServeWithout,
+  isRecovering,
+  type AssessedCluster,
+  assessMembers,
+  type AssessedMember,
+} from "../../../../api/plan/memberAssessment";
 import type { MemberStatus } from "../../../../api/wire/memberStatus";
 import { getMaxReplicaLagMs, type DefaultedCluster } from "../cluster";
 import type { ObservedInstance } from "../instance";
@@ -43,6 +50,11 @@ export interface ClusterMembers {
   readonly pendingChange?: PendingMembershipChange;
   /** What each member can do, including those that are being removed. */
   readonly assessments: readonly AssessedMember[];
+  readonly assessed: AssessedCluster;
+  /** No member has been elected, and those that respond cannot elect one. */
+  readonly needsRecovery: boolean;
+  /** Whether a member without a vote has failed or lacks an intact donor, as opposed to being added. */
+  hasDroppedOut(name: string): boolean;
   getAssessment(name: string): AssessedMember | undefined;
   /** Uses the leader's configuration, and returns true if that is unknown. */
   hasVote(name: string): boolean;
@@ -70,6 +82,12 @@ export function buildClusterMembers(
   const lastVoterCount = cluster.status?.term ? cluster.status.quorum?.voters : undefined;
   const { quorum, missingVoters } = countVoters(all, statuses, lastVoterCount);
   const assessments = assessMembers(cluster, instances);
+  const assessed = {
+    members: assessments,
+    topology: cluster.spec.topology,
+    isOpen: leader !== undefined,
+    quorum: leader?.quorum ?? quorum,
+  };
   return {
     all,
     ready: all.filter(({ member }) => member?.ready === true),
@@ -82,14 +100,47 @@ export function buildClusterMembers(
     electable: listElectableInstances(instances, statuses),
     pendingChange: leader && getPendingMembershipChange(leader),
     assessments,
+    assessed,
+    needsRecovery: !assessments.some(({ elected }) => elected) && !canElect(statuses, quorum, cluster.spec),
+    hasDroppedOut: (name) =>
+      !assessments.some(({ canDonate }) => canDonate) ||
+      assessments.some((one) => one.name === name && hasDroppedOut(one, cluster)),
     getAssessment: (name) => assessments.find((one) => one.name === name),
     hasVote: (name) => leader === undefined || isVoterInConfiguration(leader, name),
     hasVoterId: (memberId) => leader !== undefined && isVoterIdInConfiguration(leader, memberId),
     considersItselfVoter: ({ name, member }) =>
       member !== undefined && member.clusterId === leader?.clusterId && isVoterInConfiguration(member, name),
     findHealthProblem: (instance) => findMemberHealthProblem(instance, leader, getMaxReplicaLagMs(cluster)),
-    canTolerateLossOf: (instance) => hasQuorumWithout(instance, leader, instances),
+    canTolerateLossOf: (instance) =>
+      canServeWithout(assessed, [instance.name]) && hasQuorumWithout(instance, leader, instances),
     canRestartAgent: ({ kind }) =>
       leader !== undefined && (kind === "learner" || canRestartVoterAgent(leader, all)),
   };
+}
+
+function canElect(
+  statuses: readonly MemberStatus[],
+  { alive, needed }: QuorumCount,
+  { topology, instances }: DefaultedCluster["spec"],
+): boolean {
+  const configured = statuses.filter(({ configuration }) => configuration !== undefined);
+  if (configured.length === 0) return alive >= needed;
+  const groupSize = topology === "group" ? instances : undefined;
+  return configured.some((one) => canElectPrimary(buildElectorate(one, statuses, groupSize)));
+}
+
+/** A group lists only its live members, so only the previous status shows whether a member is new. */
+function hasDroppedOut(
+  member: AssessedMember,
+  { spec, status }: Pick<DefaultedCluster, "spec" | "status">,
+): boolean {
+  const { name, state } = member;
+  if (!isRecovering(member) && !["Healthy", "Unreachable", "StartFailed"].includes(state)) return true;
+  const previous = status?.members?.find((one) => one.name === name);
+  if (state === "Unreachable" && previous?.silentSince !== undefined) return true;
+  if (spec.topology !== "group" || state === "Empty") return false;
+  const wasGrowing = status?.conditions?.some(
+    ({ type, reason }) => type === "Reconciling" && ["Scaling", "Creating", "Restoring"].includes(reason),
+  );
+  return previous !== undefined && !wasGrowing;
 }

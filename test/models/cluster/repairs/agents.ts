@@ -260,6 +260,8 @@ export class ReplicatingAgents extends FakeAgents {
           becomeSoleMember: (clusterId) => this.becomeSoleMember(member, clusterId),
         },
       },
+      getOwnStatus: () => this.buildStatus(member),
+      getIntent: () => member.intent,
       fetchStatus: async (instance) => this.buildStatus(this.connect(`${instance}-0.`)),
       auditLogFile: devNull,
       log: silentLog,

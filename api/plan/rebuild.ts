@@ -1,0 +1,165 @@
+/**
+ * Decides whether, how and in which order members are rebuilt (ADR 0100). Admission, the operation and the
+ * status share these decisions, so a command that the status prints is accepted. Pure.
+ */
+import { getReplacedInstanceName, type MySQLOperation } from "../kinds/mysqloperation";
+import {
+  canServeWithout,
+  needsRepair,
+  lacksAcknowledgers,
+  needsRebuild,
+  type AssessedCluster,
+  type AssessedMember,
+} from "./memberAssessment";
+import { resourceNames } from "../kinds/names";
+import { describeUniqueCommits } from "./uniqueCommits";
+
+export interface RebuildObstacle {
+  /** `refused` is final. `blocked` and `oldAgent` end with the remedy, and `waiting` ends by itself. */
+  readonly verdict: "refused" | "blocked" | "oldAgent" | "waiting";
+  /** A clause that follows the member's name. */
+  readonly problem: string;
+  readonly remedy: string;
+}
+
+export type RebuildDecision =
+  | { readonly verdict: "wipe" }
+  | { readonly verdict: "inPlace" }
+  | RebuildObstacle;
+
+export interface RebuildOptions {
+  /** Writes may stop during the clone. */
+  readonly force?: boolean;
+  /** A restore from a backup and an automatic replacement cannot happen in place. */
+  readonly needsNewVolume?: boolean;
+}
+
+export const getRebuildOptions = (operation: MySQLOperation): RebuildOptions => ({
+  force: operation.spec.force,
+  needsNewVolume:
+    operation.spec.rebuild?.from === "backup" || getReplacedInstanceName(operation) !== undefined,
+});
+
+const obstruct = (verdict: RebuildObstacle["verdict"], problem: string, remedy: string): RebuildObstacle => ({
+  verdict,
+  problem,
+  remedy,
+});
+
+/** Members that acknowledge go last, so that commits have a second copy for as long as possible. */
+export function sortForRebuild(members: readonly AssessedMember[]): readonly AssessedMember[] {
+  const rank = ({ state, kind, canAcknowledge, canVote }: AssessedMember): number => {
+    if (state === "Healthy") return 5;
+    // A corrupt member can still take over, unlike one whose applier has stopped.
+    return kind === "learner"
+      ? 4
+      : [canVote, canAcknowledge, canVote && state === "Corrupt"].filter(Boolean).length;
+  };
+  return [...members].sort((a, b) => rank(a) - rank(b));
+}
+
+const listDonors = ({ members }: AssessedCluster, target: AssessedMember): readonly AssessedMember[] =>
+  members.filter(({ name, canDonate }) => canDonate && name !== target.name);
+
+/** Returns what a rebuild would discard, as a clause that follows the name. Such a rebuild needs consent. */
+export function describeRebuildLoss(cluster: AssessedCluster, target: AssessedMember): string | undefined {
+  const corruptPrimary = cluster.members.find(({ elected, state }) => elected && state === "Corrupt");
+  const mayBeLastIntact =
+    corruptPrimary && target.kind !== "witness" && listDonors(cluster, target).length === 0;
+  const losses = [
+    describeUniqueCommits(target),
+    mayBeLastIntact &&
+      `may hold the last intact copy of the tables that are corrupt on ${corruptPrimary.name}`,
+  ];
+  return losses.filter(Boolean).join(", and ") || undefined;
+}
+
+export function decideRebuild(
+  cluster: AssessedCluster,
+  target: AssessedMember,
+  options: RebuildOptions = {},
+): RebuildDecision {
+  const obstacle = findDataObstacle(cluster, target);
+  if (obstacle) return obstacle;
+  // A new volume is a new member, which only an open primary can add.
+  if (cluster.isOpen && canServeWithout(cluster, [target.name])) return { verdict: "wipe" };
+  return decideForNeededMember(cluster, target, options);
+}
+
+function decideForNeededMember(
+  cluster: AssessedCluster,
+  target: AssessedMember,
+  options: RebuildOptions,
+): RebuildDecision {
+  const isRepairable = needsRebuild(target) && target.kind === "voter" && cluster.topology !== "group";
+  if (isRepairable && options.force) return decideInPlace(target, options);
+  if (!cluster.isOpen && !lacksAcknowledgers(cluster))
+    return obstruct("waiting", "cannot be rebuilt while the primary is opening", "Wait for it.");
+  // A diverged member acknowledges nothing, so its clone takes nothing away.
+  if (isRepairable && target.state === "Diverged") return decideInPlace(target, options);
+  return (
+    findEarlierRepair(cluster, target, isRepairable) ??
+    (isRepairable
+      ? decideInPlace(target, options)
+      : obstruct("blocked", NEEDED, "Set spec.instances: 3 first."))
+  );
+}
+
+const NEEDED = "is needed for the quorum or to acknowledge commits";
+
+function findDataObstacle(cluster: AssessedCluster, target: AssessedMember): RebuildObstacle | undefined {
+  if (target.elected) return obstruct("refused", "is the primary", "Switch over first.");
+  if (target.state === "Fenced") return obstruct("refused", "is fenced", "Unfence it first.");
+  const leader = cluster.members.find(({ elected }) => elected);
+  if (!leader)
+    return obstruct(
+      "blocked",
+      "may hold the only copy of some commits, because there is no primary",
+      "Follow the next step in kubectl porpoise status.",
+    );
+  const donors = listDonors(cluster, target);
+  if (donors.length === 0 && target.canDonate)
+    return obstruct("refused", "has the last healthy copy of the data", "Repair another instance first.");
+  // A Raft member clones a corrupt primary only if that primary cannot open without it.
+  const mayCloneCorrupt = leader.state === "Corrupt" && (cluster.topology === "group" || !cluster.isOpen);
+  if (donors.length === 0 && target.kind !== "witness" && !mayCloneCorrupt)
+    return obstruct("refused", "has no intact donor", "Follow the advice of the condition StorageHealthy.");
+  // The other volumes disappear with their pods, so losing those pods during the clone would lose all data.
+  if (!target.volumeDeleted && [leader, ...donors].every(({ volumeDeleted }) => volumeDeleted))
+    return obstruct(
+      "refused",
+      "has the only volume that is not deleted",
+      "Wait until StorageHealthy is True.",
+    );
+  return undefined;
+}
+
+function findEarlierRepair(
+  { members, isOpen }: AssessedCluster,
+  target: AssessedMember,
+  canForce: boolean,
+): RebuildObstacle | undefined {
+  const absent = members.filter(
+    ({ name, kind, canVote, canAcknowledge }) =>
+      name !== target.name && kind !== "learner" && !(kind === "witness" ? canVote : canAcknowledge),
+  );
+  if (absent.length === 0) return undefined;
+  const problem = isOpen ? NEEDED : "could not rejoin until the primary accepts writes";
+  const broken = absent.filter(needsRepair);
+  const names = (broken.length > 0 ? broken : absent).map(({ name }) => name).join(", ");
+  const alternative = canForce ? ", or set force: true if writes may stop" : "";
+  return broken.length > 0
+    ? obstruct("blocked", problem, `Repair ${names} first${alternative}.`)
+    : obstruct("waiting", problem, `Wait for ${names} to catch up${alternative}.`);
+}
+
+function decideInPlace(target: AssessedMember, { needsNewVolume }: RebuildOptions): RebuildDecision {
+  if (needsNewVolume)
+    return obstruct("blocked", "could not rejoin with a new volume", "Rebuild it with from: clone.");
+  if (target.rebuildsInPlace) return { verdict: "inPlace" };
+  return obstruct(
+    "oldAgent",
+    "must be cloned in place, which needs a running mysqld and an agent of 0.6.0 or later",
+    `Delete pod ${resourceNames.pod(target.name)} first, which updates its agent.`,
+  );
+}

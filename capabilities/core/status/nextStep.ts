@@ -1,0 +1,273 @@
+/**
+ * Chooses the one command that an administrator should run next, given the state of all members (ADR 0100).
+ * Steps that discard nothing come first. Pure.
+ */
+import { isAboutMembers, NEXT_STEP_INTRODUCTION } from "../../../api/kinds/conditions";
+import { usesEphemeralStorage } from "../../../api/kinds/ephemeralStorage";
+import { readFencedInstances } from "../../../api/kinds/fences";
+import { resourceNames } from "../../../api/kinds/names";
+import { formatQuantity, parseQuantity } from "../../../api/kinds/quantity";
+import { listExtraVolumes } from "../../../api/plan/extraVolumes";
+import { hasFullVolume, needsRebuild, type AssessedMember } from "../../../api/plan/memberAssessment";
+import { decideRebuild, describeRebuildLoss, sortForRebuild } from "../../../api/plan/rebuild";
+import { canSurvive, dropUnappliedTransactions } from "../../../api/plan/recovery";
+import { isStopRequested, resolveClusterForMember } from "../cluster/cluster";
+import {
+  joinInstanceNames,
+  type ClusterCondition,
+  type ClusterStatus,
+  type ClusterStatusContext,
+} from "../reconciler/statusFacts";
+
+type NextStep = ClusterStatus["nextStep"];
+
+/** Long enough for a pod to be rescheduled, an image to be pulled or a node to reboot. */
+export const PRESUMED_LOST_AFTER_MS = 300_000;
+/** An ordinary election is over by then. */
+const ELECTION_GRACE_MS = 30_000;
+/** The limits in the CRD schema. */
+const MAX_STEP_LENGTH = 2_048;
+const MAX_CONDITION_LENGTH = 4_000;
+
+export function chooseNextStep(
+  facts: ClusterStatusContext,
+  conditions: readonly ClusterCondition[],
+): NextStep {
+  const { cluster, initialised, observed, members } = facts;
+  if (!initialised || isStopRequested(cluster) || observed.inPlaceRestore?.isSwapping) return undefined;
+  const step =
+    adviseUnfence(facts) ??
+    adviseLargerVolumes(facts) ??
+    (members.assessments.some(({ elected }) => elected)
+      ? (adviseSwitchover(facts) ?? adviseRebuild(facts))
+      : adviseFailover(facts, conditions));
+  return step && { ...step, message: step.message.slice(0, MAX_STEP_LENGTH) };
+}
+
+/** A condition that repeats its stored message may still have an earlier step. */
+export function appendNextStep(condition: ClusterCondition, step: NextStep): ClusterCondition {
+  if (!isAboutMembers(condition)) return condition;
+  const [message = ""] = condition.message.split(NEXT_STEP_INTRODUCTION);
+  const advice = step ? `${NEXT_STEP_INTRODUCTION}${step.message} Run: ${step.command}` : "";
+  return { ...condition, message: message.slice(0, MAX_CONDITION_LENGTH - advice.length) + advice };
+}
+
+const formatCommand = ({ cluster }: ClusterStatusContext, command: string, ...flags: string[]): string =>
+  ["kubectl", command, "-n", cluster.metadata.namespace, ...flags].join(" ");
+
+const formatPatch = (facts: ClusterStatusContext, spec: object): string =>
+  formatCommand(
+    facts,
+    `patch mysql ${facts.cluster.metadata.name}`,
+    `--type=merge -p '${JSON.stringify({ spec })}'`,
+  );
+
+const listMembers = ({ members }: ClusterStatusContext): readonly AssessedMember[] =>
+  members.all.flatMap(({ name }) => members.getAssessment(name) ?? []);
+
+const hasLasted = (since: string | undefined, ms: number, now: Date): boolean =>
+  now.getTime() - Date.parse(since ?? "") >= ms;
+
+/** A fenced read replica must not hide the step that a voter needs. */
+function adviseUnfence(facts: ClusterStatusContext): NextStep {
+  const all = listMembers(facts);
+  const name = all.find((one) => readFencedInstances(facts.cluster)[one.name] && isUrgent(one, facts))?.name;
+  if (name === undefined) return undefined;
+  return {
+    message: `Unfence ${name} once you have finished working on it.`,
+    command: formatCommand(facts, `porpoise unfence ${name}`),
+  };
+}
+
+const isUrgent = ({ kind }: AssessedMember, facts: ClusterStatusContext): boolean =>
+  kind !== "learner" ||
+  (facts.members.leader !== undefined &&
+    listMembers(facts).every(({ state }) => state === "Healthy" || state === "Fenced"));
+
+/** StorageHealthy has the remedy for volumes that `spec.storage` cannot expand. */
+function adviseLargerVolumes(facts: ClusterStatusContext): NextStep {
+  const { cluster, members, observed } = facts;
+  const { size, autoGrow } = cluster.spec.storage;
+  const full = members.all.find(({ kind, member }) => kind !== "witness" && member && hasFullVolume(member));
+  if (!full || usesEphemeralStorage(cluster.spec)) return undefined;
+  if (resolveClusterForMember(cluster, full).spec.storage.size !== size) return undefined;
+  const {
+    capacityBytes = 0,
+    waitsFor,
+    isNodeDirectory,
+    isAtMax,
+  } = observed.volumes?.find((one) => one.instance === full.name && one.extraVolumeName === undefined) ?? {};
+  if (waitsFor !== undefined || isNodeDirectory || (autoGrow && !isAtMax)) return undefined;
+  const doubled = formatQuantity(2 * Math.max(capacityBytes, parseQuantity(autoGrow?.max ?? size)));
+  return {
+    message: `Expand the volumes, because that of ${full.name} is full.`,
+    command: formatPatch(facts, { storage: autoGrow ? { autoGrow: { max: doubled } } : { size: doubled } }),
+  };
+}
+
+function adviseSwitchover(facts: ClusterStatusContext): NextStep {
+  const { leader } = facts.members;
+  const target = listMembers(facts).find(({ canTakeOver }) => canTakeOver);
+  if (!leader?.corruption || !target) return undefined;
+  return {
+    message: `Switch over to ${target.name}, so that ${leader.name} can be rebuilt.`,
+    command: formatCommand(
+      facts,
+      `porpoise switchover ${facts.cluster.metadata.name}`,
+      `--to=${target.name}`,
+    ),
+  };
+}
+
+function adviseRebuild(facts: ClusterStatusContext): NextStep {
+  const { members, observed } = facts;
+  const all = listMembers(facts);
+  const hasDonor = all.some(({ canDonate }) => canDonate);
+  const isRequested = ({ name }: AssessedMember): boolean =>
+    observed.operation?.rebuilding?.includes(name) === true;
+  // A clone of a corrupt primary would be corrupt too.
+  const targets = all.filter(
+    (one) => !one.elected && (hasDonor || one.kind === "witness") && isBeyondRepair(one, facts),
+  );
+  for (const target of sortForRebuild(targets)) {
+    const step = adviseRebuildOf(target, facts);
+    // A pod on a lost node does not terminate, so its rebuild needs one more command.
+    const isStuck = target.state === "Unreachable" && target.volumeDeleted;
+    if (step) return isRequested(target) && !isStuck ? undefined : step;
+  }
+  if (!hasDonor) return adviseRestore(facts);
+  const isPairOfGroup = members.assessed.topology === "group" && all.length === 2;
+  if (!isPairOfGroup || !all.some(needsRebuild)) return undefined;
+  return {
+    message: "Add a third instance, because a group of two cannot spare a member for a rebuild.",
+    command: formatPatch(facts, { instances: 3 }),
+  };
+}
+
+function isBeyondRepair(member: AssessedMember, { cluster, members, now }: ClusterStatusContext): boolean {
+  if (member.state !== "Unreachable") return needsRebuild(member) || member.state === "StartFailed";
+  const { pod, certificateMismatch, populatingFrom } =
+    members.all.find(({ name }) => name === member.name) ?? {};
+  if (member.canVote || certificateMismatch || populatingFrom !== undefined) return false;
+  const { silentSince } = cluster.status?.members?.find(({ name }) => name === member.name) ?? {};
+  // A pod that has just been replaced gets its own time to start.
+  return [silentSince, pod?.createdAt ?? silentSince].every((since) =>
+    hasLasted(since, PRESUMED_LOST_AFTER_MS, now),
+  );
+}
+
+function adviseRebuildOf(target: AssessedMember, facts: ClusterStatusContext): NextStep {
+  const { name, state } = target;
+  const { assessed } = facts.members;
+  const { verdict } = decideRebuild(assessed, target);
+  if (verdict === "oldAgent") return adviseAgentUpdate(name, facts);
+  if (verdict !== "wipe" && verdict !== "inPlace") return undefined;
+  const loss = describeRebuildLoss(assessed, target);
+  const assurance =
+    state === "Corrupt" ? "No commit is lost, but the donor is not verified first." : "No data is lost.";
+  const sentences = [
+    describeRebuild(target),
+    loss === undefined ? assurance : `This discards data: ${name} ${loss}.`,
+    ...(verdict === "inPlace" && assessed.isOpen ? ["Writes may stop during the clone."] : []),
+  ];
+  return {
+    message: sentences.join(" "),
+    command:
+      state === "Unreachable" && (loss === undefined || target.volumeDeleted)
+        ? formatMemberDeletion(target, facts)
+        : formatCommand(facts, `porpoise rebuild ${name}`, ...(loss === undefined ? [] : ["--accept-loss"])),
+  };
+}
+
+function describeRebuild({ name, state }: AssessedMember): string {
+  if (state === "Unreachable") return `If ${name} is permanently lost, replace it.`;
+  return state === "StartFailed"
+    ? `If the error is in the data of ${name}, and not in its configuration, rebuild it.`
+    : `Rebuild ${name}.`;
+}
+
+/** Each of a member's volumes may be tied to its node. */
+export const listMemberClaims = (
+  { name, kind }: Pick<AssessedMember, "name" | "kind">,
+  { cluster }: ClusterStatusContext,
+): readonly string[] => [
+  resourceNames.dataVolume(name),
+  ...(kind === "witness" ? [] : listExtraVolumes(cluster.spec.storage)).map((one) =>
+    resourceNames.extraVolume(name, one.name),
+  ),
+];
+
+function formatMemberDeletion(member: AssessedMember, facts: ClusterStatusContext): string {
+  const pod = formatCommand(facts, `delete pod ${resourceNames.pod(member.name)}`, "--force");
+  if (usesEphemeralStorage(facts.cluster.spec)) return pod;
+  const claims = `delete pvc ${listMemberClaims(member, facts).join(" ")}`;
+  return `${formatCommand(facts, claims, "--wait=false", "--ignore-not-found")}; ${pod}`;
+}
+
+/** Agents are updated in place only under an open primary, but a new pod always has the current one. */
+function adviseAgentUpdate(name: string, facts: ClusterStatusContext): NextStep {
+  const { member, volumeDeleted, usesEmptyDir } = facts.members.all.find((one) => one.name === name) ?? {};
+  if (member?.mysqld !== "running" || volumeDeleted || usesEmptyDir) return undefined;
+  return {
+    message: `Restart ${name} to update its agent, which is too old for this repair. Its volume is kept.`,
+    command: formatCommand(facts, `delete pod ${resourceNames.pod(name)}`),
+  };
+}
+
+function adviseFailover(facts: ClusterStatusContext, conditions: readonly ClusterCondition[]): NextStep {
+  const { cluster, members, now } = facts;
+  // Other reasons, such as a certificate mismatch or a planned restart, have their own remedies.
+  const isDown = conditions.some(
+    (one) => one.type === "Available" && one.status === "False" && isAboutMembers(one),
+  );
+  if (!isDown || !hasLasted(cluster.status?.unavailableSince, ELECTION_GRACE_MS, now)) return undefined;
+  if (members.needsRecovery) return adviseRecovery(facts);
+  const candidate = listMembers(facts).find(({ canTakeOver }) => canTakeOver);
+  if (cluster.spec.failover.auto || !candidate) return undefined;
+  return {
+    message: "Let the members elect a primary, because spec.failover.auto is false.",
+    command: formatCommand(facts, `porpoise failover ${candidate.name}`),
+  };
+}
+
+function adviseRecovery(facts: ClusterStatusContext): NextStep {
+  const { cluster, members } = facts;
+  const voters = listMembers(facts).filter(({ kind }) => kind !== "learner");
+  // These members return with their data.
+  if (voters.some(({ state }) => state === "Fenced" || state === "Full")) return undefined;
+  const isGroup = cluster.spec.topology === "group";
+  const survivor = members.all.find(
+    ({ kind, member }) =>
+      kind === "voter" && member && canSurvive(isGroup ? dropUnappliedTransactions(member) : member),
+  );
+  if (!survivor) return adviseRestore(facts);
+  // Agents up to 0.5.0 refuse whenever a majority responds.
+  const isOld = !isGroup && !survivor.member?.rebuildsInPlace;
+  if (isOld && members.quorum.alive >= members.quorum.needed) return adviseAgentUpdate(survivor.name, facts);
+  const absent = voters.filter(({ state }) => state === "Unreachable" || state === "StartFailed");
+  const advice =
+    absent.length === 0
+      ? "Recover the cluster."
+      : `Bring back ${joinInstanceNames(absent)} if possible, which loses nothing. Otherwise, recover the cluster.`;
+  return {
+    message: `No intact member can be elected. ${advice} The command names the commits that may be lost, and asks before it discards them.`,
+    command: formatCommand(facts, `porpoise recover ${cluster.metadata.name}`),
+  };
+}
+
+/** A new cluster leaves the damaged copies available for salvage. */
+function adviseRestore(facts: ClusterStatusContext): NextStep {
+  const {
+    metadata: { name },
+    status,
+  } = facts.cluster;
+  const mayBeIntact = (one: AssessedMember): boolean =>
+    one.kind === "voter" && !["Empty", "Cloning"].includes(one.state) && !isBeyondRepair(one, facts);
+  if (status?.backup?.last === undefined || listMembers(facts).some(mayBeIntact)) return undefined;
+  const target = status.backup.restorableTo === undefined ? [] : ["--to=latest"];
+  return {
+    message:
+      "No member that responds has an intact copy. Unless one can be brought back, restore a backup into a new cluster, which lacks any commits that were not archived.",
+    command: formatCommand(facts, `porpoise restore ${name}`, ...target, `--into=${name}-new`),
+  };
+}

@@ -1,0 +1,93 @@
+/** Tests repairs of two unhealthy members that test/models/cluster/repairs does not reach: old agents and queues. */
+import { beforeEach, expect, test } from "vitest";
+import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
+
+let harness: OperationTestHarness;
+const REPLICAS = ["shop-1", "shop-2"];
+const STOPPED = { ready: false, applierError: "error 3819" };
+
+beforeEach(async () => {
+  harness = new OperationTestHarness();
+  await harness.createReadyCluster();
+  for (const name of REPLICAS) {
+    const metadata = { name: `data-${name}-0`, namespace: "retail", uid: name };
+    harness.kube.put({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata });
+  }
+});
+
+const listWiped = () =>
+  REPLICAS.filter((name) => !harness.kube.find(`PersistentVolumeClaim retail/data-${name}-0`));
+const getCommand = () => harness.cluster().status?.nextStep?.command;
+const getIntent = () => [...harness.agents.intents.values()][0].at(-1)!;
+
+function rebuild(name: string, ...instances: string[]): void {
+  harness.nowMs += 1_000;
+  harness.createOperation(name, { type: "rebuild", rebuild: { instances, acceptLoss: true } });
+}
+
+test("a stopped applier is recognised from the phase of a 0.5.0 agent, unlike a receiver's error", async () => {
+  const retry = "replication from shop-0 failed and is being retried:";
+  harness.agents.updateMember("shop-1", { ready: false, phase: `${retry} Error reconnecting to source` });
+  harness.agents.updateMember("shop-2", { ready: false, phase: `${retry} Coordinator stopped because` });
+  await harness.reconcile();
+  expect(getCommand()).toBe("kubectl porpoise rebuild shop-2 -n retail");
+});
+
+test("under a closed primary, an old agent is restarted and then asked to clone in place", async () => {
+  harness.agents.updateMember("shop-0", { ready: false });
+  for (const name of REPLICAS)
+    harness.agents.updateMember(name, { ready: false, errant: "u:1", serverUuid: name });
+  await harness.reconcile();
+  expect(getCommand()).toBe("kubectl delete pod shop-1-0 -n retail");
+  harness.agents.updateMember("shop-1", { rebuildsInPlace: true });
+  await harness.reconcile();
+  expect(getCommand()).toBe("kubectl porpoise rebuild shop-1 -n retail --accept-loss");
+  harness.agents.onRebuild = () => {
+    throw new Error("there is no donor");
+  };
+  rebuild("act", "shop-1");
+  await harness.reconcile();
+  expect(harness.getProgressMessage("act")).toBe(
+    "Waiting for shop-1 to accept the rebuild: there is no donor.",
+  );
+  expect(listWiped()).toEqual([]);
+});
+
+test("a rebuild of two instances begins with the one that does not acknowledge", async () => {
+  harness.agents.updateMember("shop-1", STOPPED);
+  harness.agents.updateMember("shop-2", { ready: false, errant: "u:1" });
+  await harness.reconcile();
+  rebuild("act", ...REPLICAS);
+  await harness.reconcileTimes(3);
+  expect(listWiped()).toEqual(["shop-2"]);
+  expect(getIntent().rebuilding).toContain("shop-2");
+});
+
+test("a repair overtakes a restart that waits for it, but not another repair", async () => {
+  for (const name of REPLICAS) harness.agents.updateMember(name, STOPPED);
+  harness.createOperation("restart", { type: "restart", restart: { instances: ["shop-0"] } });
+  await harness.reconcile();
+  rebuild("first", "shop-1");
+  rebuild("second", "shop-2");
+  await harness.reconcileTimes(3);
+  expect(listWiped()).toEqual(["shop-1"]);
+  expect(["restart", "first", "second"].map((name) => harness.status(name).phase)).toEqual([
+    "Running",
+    "Running",
+    "Queued",
+  ]);
+});
+
+test("unfence overtakes a restart that waits for the fenced instance", async () => {
+  harness.agents.updateMember("shop-2", { fences: true });
+  harness.createOperation("fence", { type: "fence", fence: { instances: ["shop-2"] } });
+  await harness.reconcile();
+  harness.agents.updateMember("shop-2", { ready: false, fenced: { by: "ada", since: "" } });
+  await harness.reconcile();
+  harness.createOperation("restart", { type: "restart", restart: { instances: ["shop-0"] } });
+  await harness.reconcile();
+  expect(getCommand()).toBe("kubectl porpoise unfence shop-2 -n retail");
+  harness.createOperation("unfence", { type: "unfence", unfence: { instances: ["shop-2"] } });
+  await harness.reconcileTimes(2);
+  expect(getIntent().fenced).toBeUndefined();
+});
