@@ -5,7 +5,7 @@
 import type { GtidText } from "../../../api/mysql/gtid";
 import type { MysqlSession, SqlRow } from "../../mysqld/connections/session";
 import { parseApplierError } from "../../replicaCluster/applierError";
-import { READ_WORKER_ERROR, SITE_CHANNEL_NAME } from "../../replicaCluster/sql";
+import { buildWorkerErrorQuery } from "../../replicaCluster/sql";
 import { containsGtidText } from "../core/logComparison";
 
 const QUERY_TIMEOUT_MS = 2_000;
@@ -34,7 +34,7 @@ export async function updateApplierFailure(
   if (known !== undefined && !containsGtidText(executed, known.unappliedGtids)) return known;
   if (!hasApplierFailed(status)) return undefined;
   // The workers have exited, so their table is safe to read (mysql.md, Half-received transactions).
-  const [worker] = await session.query(READ_WORKER_ERROR.replace(SITE_CHANNEL_NAME, ""), QUERY_TIMEOUT_MS);
+  const [worker] = await session.query(buildWorkerErrorQuery(""), QUERY_TIMEOUT_MS);
   const error = parseApplierError(status, worker);
   return error && { message: error.message, unappliedGtids: error.gtid ?? received };
 }

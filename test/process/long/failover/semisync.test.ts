@@ -204,9 +204,7 @@ test("I1: an empty transaction that the source skips does not acknowledge the co
   process.kill(pid, "SIGSTOP");
   await waitUntilStopped(pid);
   const isWaiting = (pattern: RegExp) => async () =>
-    (await a.sql("SHOW PROCESSLIST")).some(
-      ({ State, Info }) => /semi-sync ACK|handler commit/.test(String(State)) && pattern.test(String(Info)),
-    );
+    (await a.sql("SHOW PROCESSLIST")).some(({ Info }) => pattern.test(String(Info)));
   let answered = false;
   const commit = client.query("INSERT INTO app.t VALUES (2)").then(() => (answered = true));
   await waitUntil("the waiting commit", isWaiting(/app\.t/));

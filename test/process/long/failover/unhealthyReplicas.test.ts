@@ -84,8 +84,14 @@ test("FLUSH is harmless beside voters of 0.5.0, and a new agent releases a membe
   await first.sql("FLUSH STATUS");
   await waitUntil("the quarantine", async () => (await first.status()).errant !== "");
   await replaceAgent(first);
-  await expectOnlyAPause(cluster, async () => void (await first.sql("FLUSH PRIVILEGES")));
-  await switchOverTo(cluster, first);
+  // The old primary commits no empty transactions, so the sets differ until a new agent leads.
+  await expectNoDataLoss(cluster, async () => {
+    await first.sql("FLUSH PRIVILEGES");
+    await second.terminate();
+    await primary.sql("INSERT INTO app.ids VALUES ('acknowledged by the flushed replica')");
+    await second.start();
+    await switchOverTo(cluster, first);
+  });
   await replaceAgent(second);
   // The remaining old voter receives the empty transaction, and compares its set again after a restart.
   await expectNoDataLoss(cluster, async () => {
@@ -114,9 +120,7 @@ test("replicas with stopped appliers are rebuilt, although the primary is killed
       process.kill(mysqldPid, "SIGKILL");
       await rebuilt;
       // Without a rebuild in the intent, a new volume replays the history into the same error before it clones.
-      await second.kill();
       await second.wipe();
-      await second.start();
       await cluster.putIntent({});
       await waitUntil("the second clone", async () => (await listEvents(cluster, /^Cloned/)).length >= 2);
     },
