@@ -80,6 +80,7 @@ describe("a forced promotion", () => {
     ["a lost source", { problem: "error 2003" }, "promote shop -n retail --forced"],
   ])("is preceded by a status with the command for %s", async (_, status, command) => {
     reportSiteStatus({ ...SILENT, ...status });
+    harness.nowMs += 400_000; // The link has had enough time to start.
     await harness.reconcileTimes(2);
     expect(harness.condition("Replicating").message).toContain(`"kubectl porpoise ${command}"`);
   });

@@ -52,6 +52,23 @@ test("the stop operation and the cluster report the same wait in every reconcili
   }
 });
 
+test.each([
+  { site: { phase: "follows", epoch: 0 } },
+  { site: { phase: "returns", epoch: 1 } },
+  { refusesWrites: true },
+])("start does not claim that a primary with %j accepts writes", async (status) => {
+  await stop();
+  harness.createOperation("start", { type: "start" });
+  await harness.reconcileTimes(2);
+  harness.syncStatefulSets();
+  harness.simulateHealthyMembers();
+  harness.agents.updateMember("shop-0", status);
+  await harness.reconcile();
+  expect(harness.status("start").result).toBe(
+    "Started the cluster: shop-0 is the read-only primary in term 1.",
+  );
+});
+
 test("start succeeds when all instances are ready", async () => {
   await stop();
   harness.createOperation("start", { type: "start" });

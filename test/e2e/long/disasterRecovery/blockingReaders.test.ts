@@ -44,7 +44,8 @@ async function createSites(
   const replicaOf = isRemote ? await linkToRemoteCluster(source) : buildSourceReference(source);
   await applyCluster(replica, { ...spec, replicaOf });
   await waitUntilReplicating(replica);
-  await waitForHealthyCluster(replica, { deadlineMs: HEALTHY_TIMEOUT_MS, instances: spec.instances });
+  const countReadyPods = async () => (await readInstancePods(replica)).filter(({ ready }) => ready).length;
+  await expect.poll(countReadyPods, { timeout: HEALTHY_TIMEOUT_MS, interval: 500 }).toBe(spec.instances);
   if (isRemote) await patchClusterSpec(source, { replicaOf: await linkToRemoteCluster(replica) });
 }
 
