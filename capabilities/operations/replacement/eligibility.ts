@@ -38,10 +38,17 @@ const MAX_GTIDS_LENGTH = 600;
 export const getReplacementDelayMs = ({ cluster }: Pick<ReplacementContext, "cluster">): number =>
   parseDurationMs(cluster.spec.failover.replaceAfter ?? 0);
 
-export const advisePerformingRebuild = ({ name, kind }: ObservedInstance): string =>
+type AdviceContext = Pick<ReplacementContext, "cluster" | "members">;
+
+function formatRebuildCommand({ cluster, members }: AdviceContext, name: string): string {
+  const consent = members.getAssessment(name)?.uniqueCommits ? " --accept-loss" : "";
+  return `kubectl porpoise rebuild ${name} -n ${cluster.metadata.namespace}${consent}`;
+}
+
+export const advisePerformingRebuild = (context: AdviceContext, { name, kind }: ObservedInstance): string =>
   kind === "witness"
     ? "To replace it anyway, delete its volume and its pod."
-    : `To replace it anyway, run: kubectl porpoise rebuild ${name}`;
+    : `To replace it anyway, run: ${formatRebuildCommand(context, name)}`;
 
 const findPeer = ({ members }: ReplacementContext, name: string) =>
   members.leader?.peers?.find((peer) => peer.name === name);
@@ -69,7 +76,9 @@ export function findMemberBlocker(
   const { auto, replaceAfter } = context.cluster.spec.failover;
   if (!auto || replaceAfter === undefined) {
     const cause = auto ? "spec.failover.replaceAfter is not set" : "spec.failover.auto is false";
-    return { reason: "Disabled", message: `${cause}. ${advisePerformingRebuild(instance)}` };
+    const obstacle = findDataToSpare(context, instance) ?? findMissingCopies(context, instance);
+    const advice = obstacle?.message ?? advisePerformingRebuild(context, instance);
+    return { reason: "Disabled", message: `${cause}. ${advice}` };
   }
   if (!isCorrupt(instance) && measureSilenceMs(context, instance) < getReplacementDelayMs(context))
     return describeDelay(context, instance);
@@ -98,14 +107,14 @@ function findDataToSpare(
   if (readFencedInstances(context.cluster)[name])
     return {
       reason: "Fenced",
-      message: `${name} is fenced. If its data is no longer needed, run: kubectl porpoise unfence ${name}`,
+      message: `${name} is fenced. If its data is no longer needed, run: kubectl porpoise unfence ${name} -n ${context.cluster.metadata.namespace}`,
     };
   const assessment = context.members.getAssessment(name);
   // Without a primary, this copy may be needed for the recovery, so nothing advises discarding it.
   if (assessment?.uniqueCommits && context.members.leader)
     return {
       reason: assessment.uniqueCommits === "Errant" ? "Diverged" : "UnreplicatedCommits",
-      message: `${name} ${describeUniqueCommits({ ...assessment, errant: assessment.errant.slice(0, MAX_GTIDS_LENGTH) })}. To discard them, run: kubectl porpoise rebuild ${name} --accept-loss`,
+      message: `${name} ${describeUniqueCommits({ ...assessment, errant: assessment.errant.slice(0, MAX_GTIDS_LENGTH) })}. To discard them, run: ${formatRebuildCommand(context, name)}`,
     };
   if (inPlaceRestore?.preRestoreDataOn === name)
     return {
@@ -117,10 +126,11 @@ function findDataToSpare(
 
 /** The primary is the donor of last resort, so it must be among the healthy copies. */
 export function findMissingCopies(
-  { members }: Pick<ReplacementContext, "members">,
+  context: AdviceContext,
   instance: ObservedInstance,
 ): ReplacementBlocker | undefined {
   const reason = "NoHealthyMajority";
+  const { members } = context;
   const { leader, all, findHealthProblem } = members;
   if (!leader)
     return { reason, message: "The cluster has no primary. Recover it first, and do not delete any volume." };
@@ -142,7 +152,9 @@ export function findMissingCopies(
   const [copies, needed] = [others.length - unhealthy.length, computeElectionQuorum(voters.length)];
   if (copies >= needed) return undefined;
   const action =
-    others.length >= needed ? `Repair ${unhealthy.join(", ")} first.` : advisePerformingRebuild(instance);
+    others.length >= needed
+      ? `Repair ${unhealthy.join(", ")} first.`
+      : advisePerformingRebuild(context, instance);
   return {
     reason,
     message: `A healthy copy of the data is on ${copies} of ${voters.length} voters, but ${needed} are required. ${action}`,
@@ -160,7 +172,7 @@ function findDurabilityRisk(
   if (secondZone?.is === ZONE_DURABILITY.waiting)
     return {
       reason: "ZoneRequired",
-      message: `Writes are waiting for another zone, and the replacement of ${name} might not be in one. ${advisePerformingRebuild(instance)}`,
+      message: `Writes are waiting for another zone, and the replacement of ${name} might not be in one. ${advisePerformingRebuild(context, instance)}`,
     };
   return undefined;
 }

@@ -78,7 +78,7 @@ async function confirmNodeLoss(
     if (!isForbiddenError(error)) throw error;
     return {
       reason: "Forbidden",
-      message: `The controller cannot confirm that the node of ${instance.name} is lost. Allow it to list nodes and to get persistentvolumes. ${advisePerformingRebuild(instance)}`,
+      message: `The controller cannot confirm that the node of ${instance.name} is lost. Allow it to list nodes and to get persistentvolumes. ${advisePerformingRebuild(context, instance)}`,
     };
   }
 }

@@ -221,7 +221,7 @@ test("without a backup store, the status advises a manual rebuild, which proceed
   });
   await cluster.settle();
   expect(getResult(cluster)).toMatch(/^Succeeded/);
-  expect(warnings.join(" ")).toContain("shop-2 is wiped");
+  expect(warnings.join(" ")).toContain("does not verify its donor");
 });
 
 test.each<[string, (cluster: NodeLossSimulation) => unknown, object | undefined]>([

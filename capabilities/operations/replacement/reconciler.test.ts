@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { ANNOTATION } from "../../../api/kinds/labels";
 import { formatFenceAnnotation } from "../../../api/kinds/fences";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
+import { toObjectRef } from "../../../lib/kube/objects";
 import { KubeError } from "../../../lib/kube/port";
 import {
   buildReplacementSpec,
@@ -55,7 +56,7 @@ test.each<[string, Preparation, reason: string, message: string]>([
       return cluster.reconcile();
     },
     "Diverged",
-    "kubectl porpoise rebuild shop-2 --accept-loss",
+    "kubectl porpoise rebuild shop-2 -n retail --accept-loss",
   ],
   [
     "the other replica is corrupt",
@@ -200,8 +201,18 @@ test("spares a lost asynchronous primary, also after a switch to raft, until the
   expect(cluster.operations).toEqual([]);
   expect(cluster.findReplacement("shop-0")).toMatchObject({
     reason: "UnreplicatedCommits",
-    message: expect.stringMatching(/asynchronous failover.*rebuild shop-0 --accept-loss$/),
+    message: expect.stringMatching(/asynchronous failover.*rebuild shop-0 -n retail --accept-loss$/),
   });
+  const rebuild = { instances: ["shop-0"], acceptLoss: true };
+  const spec = { cluster: "shop", type: "rebuild", rebuild };
+  const request = { verb: "create", kind: "MySQLOperation", name: "manual", spec } as const;
+  expect((await cluster.environment.submit(request)).denial).toBeUndefined();
+  await cluster.wait(1_000);
+  await cluster.wait(REPLACE_AFTER_MS);
+  expect(JSON.stringify(cluster.operations[0]?.status)).toMatch(/kubectl delete pod shop-0-0 .*--force/);
+  await cluster.server.delete(toObjectRef(cluster.findPod("shop-0")!), undefined, { graceSeconds: 0 });
+  await cluster.settle();
+  expect(cluster.operations.map(({ status }) => status?.phase)).toEqual(["Succeeded"]);
 });
 
 test("spares a member that a quorum recovery left behind, although a majority is healthy", async () => {

@@ -113,7 +113,7 @@ async function advanceReplacements(
     const verdict =
       findMemberBlocker(context, instance) ??
       describeOperationWait(active?.metadata.name ?? observed.operation?.name) ??
-      findRateLimit(operations, instance, context.now) ??
+      findRateLimit(context, operations, instance) ??
       (await check(context, instance));
     if ("reason" in verdict) replacements.push({ name: instance.name, ...verdict });
     else {
@@ -131,17 +131,17 @@ const describeOperationWait = (name: string | undefined): ReplacementBlocker | u
 
 /** The finished operations are the record, so the limit survives a restart of the controller. */
 function findRateLimit(
+  context: ReconcileContext,
   operations: readonly MySQLOperation[],
   instance: ObservedInstance,
-  now: Date,
 ): ReplacementBlocker | undefined {
   for (const { metadata, status: { phase, completionTime = "" } = {} } of operations) {
     const pauseMs = phase === "Cancelled" ? PAUSE_AFTER_CANCELLATION_MS : PAUSE_AFTER_REPLACEMENT_MS;
     const until = new Date(Date.parse(completionTime) + pauseMs);
-    if (now < until)
+    if (context.now < until)
       return {
         reason: "RateLimited",
-        message: `After MySQLOperation ${metadata.name} (${phase}), no replacement starts before ${formatRfc3339(until)}. ${advisePerformingRebuild(instance)}`,
+        message: `After MySQLOperation ${metadata.name} (${phase}), no replacement starts before ${formatRfc3339(until)}. ${advisePerformingRebuild(context, instance)}`,
       };
   }
   return undefined;
