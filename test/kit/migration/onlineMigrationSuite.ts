@@ -364,6 +364,13 @@ export function defineOnlineMigrationTests(origin: string): void {
     expect(checked).toMatchObject({ obstacles: [], isWritable: true });
     const { status, outside: open } = await sendSiteRequest({ do: "cutOver", forMs: 60_000 });
     expect([status.phase, open?.open]).toEqual(["follows", expect.stringContaining(setReadOnly)]);
+    // A report blocks the applier. It is named at first, and ended once the source is read-only.
+    const reader = await (await waitForPrimary()).connect();
+    await reader.query("LOCK TABLES app.ids READ");
+    await waitUntil("the reader to be named", async () => {
+      const { status: current } = await sendSiteRequest({ do: "cutOver", forMs: 60_000 });
+      return current.blocker?.killableId === reader.threadId;
+    });
     const before = acks.length;
     await waitUntil("more writes on the source", () => acks.length > before + 30);
     expect(acks.filter(({ isOnCluster }) => isOnCluster)).toEqual([]);
