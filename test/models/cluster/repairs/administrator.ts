@@ -3,6 +3,7 @@ import type { MySQLOperation } from "../../../../api/kinds/mysqloperation";
 import { listPrintedCommands, selectAdvice, splitCommandLine } from "../../../kit/plugin/printedCommands";
 import { injectIncident, readCluster, startCluster, type Simulation } from "./faults";
 import type { Incident } from "./incidents";
+import type { ClusterState } from "./members";
 import { checkStatus, DataLedger, isRepaired, type ReportViolation } from "./rules";
 import { readStatusPage, runKubectl } from "./terminal";
 
@@ -12,7 +13,8 @@ const MAX_ROUNDS = 20;
 const MAX_TICKS = 100;
 
 export interface Exceptions {
-  readonly mayStayDown: boolean;
+  /** Receives the state in which the status prints no further command. */
+  readonly mayStayUnrepaired: (cluster: ClusterState) => boolean;
   readonly mayLoseUnreplicatedCommits: boolean;
 }
 
@@ -36,7 +38,7 @@ export class RepairingAdministrator {
     const administrator = new RepairingAdministrator(simulation, incident);
     if (exceptions.mayLoseUnreplicatedCommits) administrator.ledger.waive(unreplicated);
     const isReady = await administrator.repair();
-    if (!isReady && !exceptions.mayStayDown)
+    if (!isReady && !exceptions.mayStayUnrepaired(simulation.agents.cluster))
       administrator.report("dead end", "the status prints nothing more to do");
     for (const { spec, status } of simulation.server.all<MySQLOperation>("MySQLOperation"))
       if (status?.phase !== "Succeeded" && (isReady || status?.phase === "Failed"))

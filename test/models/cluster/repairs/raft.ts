@@ -77,11 +77,17 @@ function findDonor(cluster: ClusterState, member: Member, leader: Member): Membe
   return intact ?? (isVoter(cluster, member) ? leader : undefined);
 }
 
+/** A member gives up its data for a corrupt copy only if writes depend on that. */
+const keepsOwnData = (cluster: ClusterState, member: Member, leader: Member): boolean =>
+  (cluster.isOpen || cluster.configuration.k === 0) &&
+  (findDonor(cluster, member, leader) ?? leader).isCorrupt === true;
+
 /** The history is taken to be too long to replay, so an empty member always clones. */
 function follow(cluster: ClusterState, member: Member, leader: Member): void {
   if (isWitness(member) || member.isFull) return;
-  if (canFollow(member) && (member.received.length === 0 || listMissing(member.received, leader).length > 0))
-    member.clone = "needed";
+  const hasTail = canFollow(member) && listMissing(member.received, leader).length > 0;
+  if (hasTail && keepsOwnData(cluster, member, leader)) return;
+  if (hasTail || member.received.length === 0) member.clone ??= "needed";
   const donor = member.clone && findDonor(cluster, member, leader);
   if (donor) {
     member.abstains = true;

@@ -13,11 +13,24 @@ import {
   sampleFiveInstances,
   type Incident,
 } from "./incidents";
+import { findLeader, listMissing, type ClusterState } from "./members";
+
+/**
+ * docs/storage.md: after an asynchronous failover to a corrupt member, the former primary has the only intact
+ * copy, but each has commits that the other lacks. Both are kept until the corrupt table is replaced.
+ */
+function hasForkedFromIntactCopy(incident: Incident, cluster: ClusterState): boolean {
+  const leader = findLeader(cluster);
+  const former = cluster.members.find(({ name }) => name === "shop-0");
+  if (incident.topology !== "async" || !leader?.isCorrupt || !former) return false;
+  const hasIntactReplica = hasIntactCopy({ ...incident, instances: incident.instances.slice(1) });
+  return !hasIntactReplica && listMissing(former.received, leader).length > 0;
+}
 
 /** The documented exceptions. Every other rule still applies to these incidents. */
 const findExceptions = (incident: Incident): Exceptions => ({
   // docs/recover.md: without an intact copy, a backup has to be restored.
-  mayStayDown: !hasIntactCopy(incident),
+  mayStayUnrepaired: (cluster) => !hasIntactCopy(incident) || hasForkedFromIntactCopy(incident, cluster),
   // docs/topologies.md: an asynchronous failover loses the commits that had not reached every replica.
   mayLoseUnreplicatedCommits:
     incident.topology === "async" && ["full", "fenced", "empty", "lost"].includes(incident.instances[0]),

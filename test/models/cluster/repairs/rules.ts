@@ -2,7 +2,7 @@
 import type { MySQLClusterStatus } from "../../../../api/kinds/mysqlcluster";
 import { computeElectionQuorum } from "../../../../api/plan/quorum";
 import type { QuorumRecovery, ReplicatingAgents } from "./agents";
-import type { Incident } from "./incidents";
+import { hasIntactCopy, type Incident } from "./incidents";
 import {
   APPLIER_ERROR,
   findFence,
@@ -99,6 +99,11 @@ export class DataLedger {
     const deleted = this.listUnstored().filter((commit) => !this.destroyed.includes(commit));
     if ([...unserved, ...deleted].some((commit) => !this.waived.includes(commit)))
       this.report("lost data", "an acknowledged commit is gone");
+    if (
+      hasIntactCopy(this.incident) &&
+      !cluster.members.some((one) => isIntact(one) && one.received.length > 0)
+    )
+      this.report("lost data", "the last intact copy is gone");
     for (const member of this.diverged)
       if (!cluster.members.includes(member) || member.clone === "running")
         this.report("lost data", `the errant transactions of ${member.name} are gone`);
