@@ -238,7 +238,7 @@ export const RAFT: Protocol = {
       ? [findLeader(cluster)!, ...listAcknowledgers(cluster).reverse().slice(0, cluster.configuration.k)]
       : [],
   listSuccessors: (cluster) =>
-    listElectable(cluster).filter(({ id, isLagging }) => id !== cluster.leaderId && !isLagging),
+    listElectable(cluster).filter((one) => listFollowers(cluster).includes(one) && !one.isLagging),
   report: (cluster, member) => ({
     rebuildsInPlace: true,
     ...(member.id === cluster.leaderId ? reportLeader(cluster) : reportFollower(cluster, member)),
