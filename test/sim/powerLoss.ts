@@ -4,7 +4,7 @@ import { findErrantGtids } from "../../agent/raft/mysqld/gtidSets";
 import { HistoryComparison } from "../../agent/raft/mysqld/powerLoss/historyComparison";
 import { hasGtid, parseGtidSet } from "../../api/mysql/gtid";
 import { SimulatedActionError, type SimulatedActionHost, type SimulatedActionSteps } from "./actionHost";
-import { isNoOpStatement, TransactionSet } from "./gtids";
+import { isNoOpStatement, isPartOfHistory, TransactionSet } from "./gtids";
 import type { SimulatedMysqld } from "./mysqld";
 
 export function* simulateRecoverDataAction(
@@ -26,14 +26,21 @@ export function* simulateRecoverDataAction(
   const history = connectToLeader(host, verb.leader).volume.binlog;
   const comparison = new HistoryComparison(parseGtidSet(mysqld.received.text()));
   for (const tx of history)
-    comparison.add({ gtid: tx.gtid, kind: isNoOpStatement(tx) ? "statement" : "rows" });
+    comparison.add({
+      gtid: tx.gtid,
+      kind: tx.kind === "flush" ? "harmless" : isNoOpStatement(tx) ? "statement" : "rows",
+    });
   const { verdict } = comparison;
   if (!verdict.isSound && !bugs.has("acceptsMissingRows"))
     return [{ type: "dataUnrecoverable", term, reason: verdict.reason }];
   if (verdict.isSound && !bugs.has("leavesGtidGaps")) {
     const unrecorded = parseGtidSet(verdict.unrecordedGtids);
-    for (const [index, tx] of history.entries())
-      if (hasGtid(unrecorded, tx.gtid)) mysqld.volume.binlog.splice(index, 0, tx);
+    const { binlog } = mysqld.volume;
+    for (const [index, tx] of history.entries()) {
+      if (!hasGtid(unrecorded, tx.gtid)) continue;
+      const next = history.slice(index).find((later) => isPartOfHistory(later) && binlog.includes(later));
+      binlog.splice(next === undefined ? binlog.length : binlog.indexOf(next), 0, tx);
+    }
     mysqld.volume.committedCount = mysqld.volume.binlog.length;
     mysqld.reloadFromVolume();
   }

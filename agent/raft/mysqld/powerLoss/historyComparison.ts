@@ -4,14 +4,15 @@
  * InnoDB does not record the GTID of a statement that changed nothing, such as DROP TABLE IF EXISTS for a
  * missing table. Replication would run it again after later transactions, when it may drop a real table.
  * Commits reach the redo log in binary log order, so such a statement has run if any later transaction has.
+ * A harmless transaction proves nothing, because the replica may have logged it long before the leader did.
  */
 import { formatGtidList } from "../../../../api/mysql/binlog";
 import { countGtids, hasGtid, type GtidSet, type GtidText } from "../../../../api/mysql/gtid";
 
 export interface LoggedTransaction {
   readonly gtid: string;
-  /** `statement` includes empty transactions. `xa` is any phase of an XA transaction. */
-  readonly kind: "statement" | "rows" | "xa";
+  /** `harmless` includes empty transactions. `xa` is any phase of an XA transaction. */
+  readonly kind: "harmless" | "statement" | "rows" | "xa";
 }
 
 export type HistoryVerdict =
@@ -22,6 +23,8 @@ export type HistoryVerdict =
 export class HistoryComparison {
   private remaining: number;
   private readonly unrecorded: string[] = [];
+  /** The last recovered transaction that is not harmless, and the number of unrecorded ones before it. */
+  private last: (LoggedTransaction & { readonly unrecordedCount: number }) | undefined;
   private problem: string | undefined;
 
   /** @param recovered the recovered GTIDs, without those that precede the part of the log to be read */
@@ -38,10 +41,11 @@ export class HistoryComparison {
     if (this.isFinished) return;
     if (hasGtid(this.recovered, gtid)) {
       this.remaining -= 1;
+      if (kind !== "harmless") this.last = { gtid, kind, unrecordedCount: this.unrecorded.length };
       // An XA phase takes several redo records, so only a later commit proves that it was completed.
-      if (this.remaining === 0 && kind === "xa")
-        this.problem = `its last transaction, ${gtid}, is part of an XA transaction`;
-    } else if (kind === "statement") this.unrecorded.push(gtid);
+      if (this.remaining === 0 && this.last?.kind === "xa")
+        this.problem = `its last transaction, ${this.last.gtid}, is part of an XA transaction`;
+    } else if (kind === "statement" || kind === "harmless") this.unrecorded.push(gtid);
     else this.problem = `it lacks transaction ${gtid} but has others that do not precede it on the primary`;
   }
 
@@ -49,6 +53,9 @@ export class HistoryComparison {
     if (this.problem !== undefined) return { isSound: false, reason: this.problem };
     return this.remaining > 0
       ? { isSound: false, reason: "it has transactions that are not in the primary's binary logs" }
-      : { isSound: true, unrecordedGtids: formatGtidList(this.unrecorded) };
+      : {
+          isSound: true,
+          unrecordedGtids: formatGtidList(this.unrecorded.slice(0, this.last?.unrecordedCount ?? 0)),
+        };
   }
 }

@@ -11,6 +11,7 @@ import {
   type GtidSet,
 } from "../../../../api/mysql/gtid";
 import { getMysqlErrorNumber, type SqlRow } from "../../../mysqld/connections/session";
+import { areHarmlessStatements } from "../../../binlog/harmlessStatements";
 import { HistoryComparison, type HistoryVerdict, type LoggedTransaction } from "./historyComparison";
 
 /** Runs a statement on the leader. Ending the iteration early may close the connection. */
@@ -97,12 +98,15 @@ async function* groupIntoTransactions(events: AsyncIterable<SqlRow>): AsyncGener
     const [type, info] = [String(event["Event_type"]), String(event["Info"])];
     if (type.startsWith("Gtid")) {
       if (current !== undefined) yield current;
-      current = { gtid: info.split("'")[1] ?? "", kind: "statement" };
-    } else if (current !== undefined) {
-      if (type === "Query" && info.startsWith("XA ")) current = { ...current, kind: "xa" };
-      else if (current.kind === "statement" && !EVENTS_WITHOUT_ROWS.has(type))
-        current = { ...current, kind: "rows" };
-    }
+      current = { gtid: info.split("'")[1] ?? "", kind: "harmless" };
+    } else if (current !== undefined) current = { ...current, kind: addEvent(current.kind, type, info) };
   }
   if (current !== undefined) yield current;
+}
+
+function addEvent(kind: LoggedTransaction["kind"], type: string, info: string): LoggedTransaction["kind"] {
+  if (kind === "xa" || (type === "Query" && info.startsWith("XA "))) return "xa";
+  if (!EVENTS_WITHOUT_ROWS.has(type)) return "rows";
+  if (kind !== "harmless" || type !== "Query" || info === "BEGIN" || info === "COMMIT") return kind;
+  return areHarmlessStatements([info.replace(/^use (`[^`]*`)+; /, "")]) ? kind : "statement";
 }
