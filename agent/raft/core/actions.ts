@@ -203,6 +203,8 @@ export type RaftEvent =
       /** The voters whose machine responded, but with no sign of a running agent. */
       readonly refusingVoters: readonly MemberId[];
     }
+  /** A read-only mysqld has forgotten GTIDs that it had executed, as after RESET BINARY LOGS AND GTIDS. */
+  | { readonly type: "gtidsReset" }
   /** An operation or policy requires the replica to be rebuilt, even if it is quarantined. */
   | { readonly type: "rebuild" };
 
@@ -262,6 +264,7 @@ export type MysqldAction =
    * Points the receiver to the leader.
    * - `replaysAllHistory`: an empty member replays all history, however long. Otherwise the result may be
    *   `purged`.
+   * - `hasApplierError`: the applier is likely to fail again, even if it is running now.
    * - `neverReplays`: for an empty member, the result is always `purged`.
    * - `waitsForRerouting`: others can acknowledge meanwhile, so the previous primary first rejects its late
    *   clients.
@@ -273,6 +276,7 @@ export type MysqldAction =
       readonly name: "follow";
       readonly acknowledge: boolean;
       readonly replaysAllHistory?: true;
+      readonly hasApplierError?: true;
       readonly neverReplays?: true;
       readonly waitsForRerouting?: true;
       readonly repointTarget?: MemberId;

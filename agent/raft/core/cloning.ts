@@ -73,8 +73,9 @@ export function startClone(state: RaftState, options: { readonly onlyIfSaved?: t
     markerRequestedAt: undefined,
   };
   const { abstain, cloning } = state.durable;
-  // A corrupt leader is the last resort of a voter, without which writes might stop. Other members wait.
-  const avoidsLeader = lastHeartbeat.isCorrupt === true && (donor !== lastHeartbeat.from || !isVoter(state));
+  const avoidsLeader =
+    lastHeartbeat.isCorrupt === true &&
+    (donor !== lastHeartbeat.from || !mayCloneCorruptLeader(state, lastHeartbeat));
   return chainSteps(persistState(state, NEEDS_CLONE), (current) =>
     startExclusiveMysqldAction(
       { ...current, role, beforeClone: { abstain, cloning } },
@@ -91,6 +92,13 @@ export function startClone(state: RaftState, options: { readonly onlyIfSaved?: t
     ),
   );
 }
+
+/**
+ * A corrupt leader is the last resort of a voter. One that still has data may have the only intact copy, which it
+ * gives up only if the leader cannot open without it.
+ */
+const mayCloneCorruptLeader = (state: RaftState, { open, config }: HeartbeatMessage): boolean =>
+  isVoter(state) && (state.durable.cloning || (!open && config.k > 0));
 
 /**
  * Resumes an interrupted clone, which may already have removed all data. Any errant transactions have either

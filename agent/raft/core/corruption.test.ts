@@ -18,11 +18,12 @@ import { selectRaftSwitchoverTarget } from "../loop/switchoverTarget";
 test.each([
   ["a voter uses an intact leader", { donor: MEMBER_B }, true, undefined],
   [
-    "a voter uses a corrupt leader if no other donor is named",
-    { donor: MEMBER_B, isCorrupt: true },
+    "a voter uses a corrupt leader that cannot open without it",
+    { donor: MEMBER_B, isCorrupt: true, open: false },
     true,
     undefined,
   ],
+  ["a voter keeps its data while a corrupt leader is open", { donor: MEMBER_B, isCorrupt: true }, true, true],
   ["a voter does not fall back to a corrupt leader", { donor: MEMBER_C, isCorrupt: true }, true, true],
   ["a new member never uses a corrupt leader", { donor: MEMBER_B, isCorrupt: true }, false, true],
 ])("for a clone, %s", (_, heartbeat, isVoter, avoidsLeader) => {

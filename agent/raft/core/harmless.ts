@@ -16,6 +16,8 @@ import type { RaftEvent, RaftLogSummary, RaftState, RaftStepInput, RaftStepResul
 
 const MAX_EMPTY_TRANSACTIONS_PER_ACTION = 100;
 const COMMIT_RETRY_MS = 1_000;
+/** A transaction that could not be read counts as a data change, but the error may be temporary. */
+const REREAD_MS = 10_000;
 
 export const withHarmless = ({ harmless }: RaftState, gtids: GtidText): GtidText =>
   harmless === undefined ? gtids : unionGtidText(gtids, harmless);
@@ -33,9 +35,11 @@ export const findUnannouncedHarmless = ({ harmless = "" }: RaftState, announced 
 export const buildRequiredLog = (state: RaftState): RaftLogSummary =>
   buildLogSummary(state.durable, withoutHarmless(state, state.received));
 
-/** Checks whether any of the GTIDs, none of which is known to be harmless, has already been read. */
-const includesDataChange = ({ classified = "" }: RaftState, gtids: GtidText): boolean =>
-  !containsGtidText(subtractGtidText(gtids, classified), gtids);
+/** Checks whether any of the GTIDs, none of which is known to be harmless, was read recently. */
+const includesDataChange = ({ classified, observedAt = 0 }: RaftState, gtids: GtidText): boolean =>
+  classified !== undefined &&
+  observedAt - classified.at < REREAD_MS &&
+  !containsGtidText(subtractGtidText(gtids, classified.gtids), gtids);
 
 /** Reads the transactions if all of them could be harmless. */
 function classify(state: RaftState, gtids: GtidText): RaftStepResult {
@@ -77,7 +81,10 @@ export function onTransactionsClassified(
   state: RaftState,
   { gtids, harmless }: Extract<RaftEvent, { type: "classified" }>,
 ): RaftStepResult {
-  const next = learnHarmless({ ...state, classified: gtids, isClassifying: undefined }, harmless);
+  const next = learnHarmless(
+    { ...state, classified: { gtids, at: state.observedAt ?? 0 }, isClassifying: undefined },
+    harmless,
+  );
   return persistState(next, { errantGtids: subtractGtidText(state.durable.errantGtids, harmless) });
 }
 

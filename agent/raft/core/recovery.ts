@@ -167,6 +167,7 @@ const buildFollowAction = (
   ...getElectedLeaderInfo(state, heard),
   acknowledge,
   ...(state.replaysAllHistory === true ? { replaysAllHistory: true } : {}),
+  ...(state.health.isApplierStopped === true ? { hasApplierError: true } : {}),
   ...(state.intent?.isRebuilding === true ? { neverReplays: true } : {}),
   ...(state.durable.mayHaveTail && listDataVoters(heard.config).length - 2 >= heard.config.k
     ? { waitsForRerouting: true }
@@ -257,6 +258,7 @@ export function onFollowSucceeded(state: RaftState): RaftStepResult {
         ...state,
         role,
         hasJoined: true,
+        classified: undefined, // The comparison found nothing errant, so any other result was a read error.
         wasJustCloned: false,
         failures: 0,
         replaysAllHistory: false,
@@ -380,6 +382,16 @@ export function onDataLost(state: RaftState, input: RaftStepInput): RaftStepResu
   const failures = state.failures + 1;
   const retry = input.now + computeActionRetryDelayMs(failures);
   return withoutActions(withDeadlines({ ...down, failures, dataLost: true }, { retry }));
+}
+
+/** I1: the member would vote without the transactions that it acknowledged, and apply them a second time. */
+export function onGtidsReset(state: RaftState, input: RaftStepInput): RaftStepResult {
+  const { role, mysqld, durable } = state;
+  const hasDonor =
+    durable.config !== undefined && listDataVoters(durable.config).some((id) => id !== durable.memberId);
+  return mysqld === "running" && role.role !== "leader" && hasDonor
+    ? persistState(withdrawCandidacy(state, input), NEEDS_CLONE)
+    : withoutActions(state);
 }
 
 // -------------------------------------------------------------- abstention

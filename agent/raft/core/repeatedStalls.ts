@@ -8,6 +8,8 @@ import type { LeaderRole, PeerProgress, RaftState } from "./types";
 
 /** A single stall uses at most STALL_TOLERANCE_MS, so it never exhausts the budget. */
 const STALL_BUDGET_MS = 5_000;
+/** An idle follower polls mysqld every 400 ms, which is longer than the shortest lease. */
+const MAX_NORMAL_GAP_MS = 500;
 /** Each second without a stall restores this fraction of a second. */
 const REFILL_RATIO = 0.25;
 /** A member that has used more than this would not do much better as the primary. */
@@ -25,7 +27,7 @@ const getStalledMs = ({ stalls }: RaftState, now: number): number =>
  * promises kept the actual lease alive.
  */
 function recordGap(state: RaftState, since: number | undefined, now: number): RaftState {
-  const stalledFrom = (since ?? now) + state.tuning.leaseMs;
+  const stalledFrom = (since ?? now) + Math.max(state.tuning.leaseMs, MAX_NORMAL_GAP_MS);
   if (now <= stalledFrom) return state;
   const usedMs = getStalledMs(state, stalledFrom) + Math.min(now - stalledFrom, STALL_TOLERANCE_MS);
   return { ...state, stalls: { usedMs: Math.min(usedMs, 2 * STALL_BUDGET_MS), at: now } };

@@ -43,6 +43,7 @@ import { getFlagsAfterPowerLoss, onDataRecovered, onDataUnrecoverable } from "./
 import { advancePromotion, onPromotionStepDone, onPromotionFailed } from "./promotion";
 import {
   onDataLost,
+  onGtidsReset,
   onDivergenceDetected,
   onMysqldFenced,
   onFollowSucceeded,
@@ -187,6 +188,7 @@ const eventHandlers: EventHandlers = {
   transfer: (state, { to, reason }, input) => onSwitchoverRequested(state, to, reason, input),
   shutdown: (state, _event, input) => onPodShutdown(state, input),
   rebuild: (state) => onRebuildRequested(state),
+  gtidsReset: thenReconcileMysqld((state, _event, input) => onGtidsReset(state, input)),
   observed: thenReconcileMysqld((state, { received, executed = "", health }, { now }) => {
     const serving = health.serving && state.isCorrupt !== true;
     const observed: RaftState = {

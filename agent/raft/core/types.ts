@@ -309,7 +309,7 @@ export interface RaftState {
   /** GTIDs that changed no data, according to this member's binary log or to another member (harmless.ts). */
   readonly harmless?: GtidText;
   /** The GTIDs that the last `classify` action read. Those that are not in `harmless` count as data changes. */
-  readonly classified?: GtidText;
+  readonly classified?: { readonly gtids: GtidText; readonly at: number };
   readonly isClassifying?: boolean;
   /** How much of its stall budget the member had used when its last stall ended (repeatedStalls.ts). */
   readonly stalls?: { readonly usedMs: number; readonly at: number };

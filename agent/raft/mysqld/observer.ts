@@ -116,7 +116,7 @@ export class ReplicationObserver {
       );
       if (this.stopPolling === undefined) return;
       this.applierFailure = failure;
-      this.rebuildIfGtidsWereReset(stateRow, executed);
+      this.detectGtidReset(stateRow, executed);
       this.updateSnapshot(status, stateRow, executed, received);
       this.restartApplierIfDue(status);
       const lost = await this.isReceiverLost(status);
@@ -135,20 +135,13 @@ export class ReplicationObserver {
     }
   }
 
-  /**
-   * Root can run RESET BINARY LOGS AND GTIDS on a replica. The member would then vote without the transactions
-   * that it acknowledged, and apply them a second time.
-   */
-  private rebuildIfGtidsWereReset(stateRow: SqlRow, executed: string): void {
-    const { serverUuid, executedGtids = "" } = this.snapshot;
-    if (
-      this.followedTerm === undefined ||
-      stateRow["uuid"] !== serverUuid ||
-      containsGtidText(executed, executedGtids)
-    )
+  /** super_read_only does not keep root from running RESET BINARY LOGS AND GTIDS. */
+  private detectGtidReset(stateRow: SqlRow, executed: string): void {
+    const { serverUuid, readOnly, executedGtids = "" } = this.snapshot;
+    if (readOnly !== true || stateRow["uuid"] !== serverUuid || containsGtidText(executed, executedGtids))
       return;
-    this.server.options.log("the replica's GTID history was reset; cloning the data");
-    this.emit({ type: "rebuild" });
+    this.server.options.log("mysqld no longer lists GTIDs that it had executed");
+    this.emit({ type: "gtidsReset" });
   }
 
   private async isReceiverLost(status: SqlRow | undefined): Promise<boolean> {

@@ -147,7 +147,10 @@ async function startReplication(
     start(),
     START_APPLIER_SQL,
   ];
-  await whileApplierWaits(context, channel, () => context.batch(statements));
+  const mayFail = action.hasApplierError === true || channel.status?.["Replica_SQL_Running"] !== "Yes";
+  await (channel.hasBacklog && mayFail
+    ? runWhileApplierWaits(context, statements)
+    : context.batch(statements));
   server.source = source;
   server.remoteCatchUpSince = undefined;
   const running = await waitForReceiver(context, start);
@@ -221,18 +224,18 @@ async function planFirstCopy(
  * A stopped applier is started before the source changes, but it may fail again at once, and the relay log
  * would then be purged (I1). A global read lock keeps it waiting at its first transaction meanwhile.
  */
-async function whileApplierWaits(
-  { server, throwIfSuperseded }: MysqldActionContext,
-  { status, hasBacklog }: ReplicationChannel,
-  changeSource: () => Promise<unknown>,
-): Promise<unknown> {
-  if (!hasBacklog || status?.["Replica_SQL_Running"] === "Yes") return changeSource();
+async function runWhileApplierWaits(
+  context: MysqldActionContext,
+  statements: readonly string[],
+): Promise<void> {
+  const { server } = context;
   const session = server.session("holdApplier");
   try {
     await closeMysqldToClients(server, "follow", server.limits.readOnlyTimeoutMs); // Readers would delay the lock.
+    await stopReplicationThreads(context.session, server.session("stopper"));
     await session.query("FLUSH LOCAL TABLES WITH READ LOCK", server.limits.receiverTimeoutMs);
-    throwIfSuperseded();
-    return await changeSource();
+    context.throwIfSuperseded();
+    await context.batch(statements);
   } finally {
     session.abort(new Error("the global read lock is no longer needed"));
   }
