@@ -243,7 +243,7 @@ function continueWipe(
   }
   const claim = getPreOperationValue(situation, getVolumeKey(name)) ?? "";
   const waitsFor =
-    describeTerminationWait(instance, pod) ?? `Kubernetes to create an empty volume for ${name}`;
+    describeTerminationWait(situation, instance, pod) ?? `Kubernetes to create an empty volume for ${name}`;
   const backupName = getPreOperationValue(situation, getBackupKey(name));
   const more = { ...(pod !== undefined && { pod }), ...(backupName !== undefined && { backupName }) };
   return { steps, waitsFor, effect: { action: "wipe", instance, claim, ...more } };
@@ -295,7 +295,12 @@ function beginWipe(
   const { backup } = situation;
   if (backup && "refusal" in backup) return { steps, finalOutcome: buildRefusedOutcome(backup.refusal) };
   const memberId = instance.member?.memberId ?? getPreOperationValue(situation, getMemberKey(name)) ?? "";
-  return planWipe(instance, { steps, claim, memberId, ...(backup && { backupName: backup.name }) });
+  return planWipe(situation, instance, {
+    steps,
+    claim,
+    memberId,
+    ...(backup && { backupName: backup.name }),
+  });
 }
 
 interface WipeRequest {
@@ -306,11 +311,12 @@ interface WipeRequest {
 }
 
 function planWipe(
+  situation: OperationSituation,
   instance: ObservedInstance,
   { steps, claim, memberId, backupName }: WipeRequest,
 ): OperationDecision<RebuildEffect> {
   const { name, pod: { uid: pod } = {} } = instance;
-  const wait = describeTerminationWait(instance, pod);
+  const wait = describeTerminationWait(situation, instance, pod);
   const more = { ...(pod !== undefined && { pod }), ...(backupName !== undefined && { backupName }) };
   return {
     ...(wait !== undefined && { waitsFor: wait }),
@@ -466,10 +472,11 @@ function buildSteps(situation: RebuildSituation): readonly OperationStepState[] 
 
 /** A pod on a lost node never terminates. Only an automatic replacement force-deletes it (replacement/). */
 function describeTerminationWait(
+  { cluster }: OperationSituation,
   { name, pod }: ObservedInstance,
   uid: string | undefined,
 ): string | undefined {
   if (!pod?.terminating || pod.uid !== uid) return undefined;
   const node = pod.node === undefined ? "" : ` on ${pod.node}`;
-  return `pod ${name}-0${node} to terminate (if its node is permanently lost, run: kubectl delete pod ${name}-0 --force)`;
+  return `pod ${name}-0${node} to terminate (if its node is permanently lost, run: kubectl delete pod ${name}-0 --force -n ${cluster.metadata.namespace})`;
 }

@@ -25,6 +25,8 @@ type NextStep = ClusterStatus["nextStep"];
 export const PRESUMED_LOST_AFTER_MS = 300_000;
 /** An ordinary election is over by then. */
 const ELECTION_GRACE_MS = 30_000;
+/** The agents refuse to switch over to a replica with more lag. */
+const MAX_SWITCHOVER_LAG_MS = 2_000;
 /** The limits in the CRD schema. */
 const MAX_STEP_LENGTH = 2_048;
 const MAX_CONDITION_LENGTH = 4_000;
@@ -106,8 +108,10 @@ function adviseLargerVolumes(facts: ClusterStatusContext): NextStep {
 }
 
 function adviseSwitchover(facts: ClusterStatusContext): NextStep {
-  const { leader } = facts.members;
-  const target = listMembers(facts).find(({ canTakeOver }) => canTakeOver);
+  const { leader, statuses, getAssessment } = facts.members;
+  const target = statuses.find(
+    ({ name, lagMs = 0 }) => getAssessment(name)?.canTakeOver && lagMs <= MAX_SWITCHOVER_LAG_MS,
+  );
   if (!leader?.corruption || !target) return undefined;
   return {
     message: `Switch over to ${target.name}, so that ${leader.name} can be rebuilt.`,
@@ -131,9 +135,7 @@ function adviseRebuild(facts: ClusterStatusContext): NextStep {
   );
   for (const target of sortForRebuild(targets)) {
     const step = adviseRebuildOf(target, facts);
-    // A pod on a lost node does not terminate, so its rebuild needs one more command.
-    const isStuck = target.state === "Unreachable" && target.volumeDeleted;
-    if (step) return isRequested(target) && !isStuck ? undefined : step;
+    if (step) return isRequested(target) ? adviseOnRunningRebuild(target, facts) : step;
   }
   if (!hasDonor) return adviseRestore(facts);
   const isPairOfGroup = members.assessed.topology === "group" && all.length === 2;
@@ -141,6 +143,17 @@ function adviseRebuild(facts: ClusterStatusContext): NextStep {
   return {
     message: "Add a third instance, because a group of two cannot spare a member for a rebuild.",
     command: formatPatch(facts, { instances: 3 }),
+  };
+}
+
+/** A pod on a lost node does not terminate. Only an automatic replacement force-deletes it. */
+function adviseOnRunningRebuild(target: AssessedMember, facts: ClusterStatusContext): NextStep {
+  const { name, state } = target;
+  const { pod, isBeingRemoved } = facts.members.all.find((one) => one.name === name) ?? {};
+  if (state !== "Unreachable" || !pod?.terminating || isBeingRemoved) return undefined;
+  return {
+    message: `If the node of ${name} is permanently lost, remove its pod and volumes so that its rebuild can continue.`,
+    command: formatMemberDeletion(target, facts),
   };
 }
 
@@ -173,7 +186,7 @@ function adviseRebuildOf(target: AssessedMember, facts: ClusterStatusContext): N
   return {
     message: sentences.join(" "),
     command:
-      state === "Unreachable" && (loss === undefined || target.volumeDeleted)
+      state === "Unreachable" && loss === undefined
         ? formatMemberDeletion(target, facts)
         : formatCommand(facts, `porpoise rebuild ${name}`, ...(loss === undefined ? [] : ["--accept-loss"])),
   };

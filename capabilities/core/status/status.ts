@@ -115,7 +115,7 @@ function getPhaseWithPrimary(
 ): ClusterPhase {
   if (describeScalingWait({ observed, members }) !== undefined || isRollingRestartActive(observed))
     return "Updating";
-  if (members.ready.length < members.all.length) return "Degraded";
+  if (members.ready.length < members.all.length || members.leader?.corruption) return "Degraded";
   const { refusesWrites, site } = members.leader ?? {};
   const follows = site !== undefined && site.phase !== SITE_PHASE.writer;
   return refusesWrites === true || follows ? "ReadOnly" : "Ready";

@@ -225,6 +225,10 @@ function describeSingleCopy({ members: { leader } }: ClusterStatusContext): stri
   return voters.length - witnesses.length === 1 ? ` New commits have only one copy, on ${leader?.name}.` : "";
 }
 
+/** A group may be unable to restart although a majority responds. */
+const countSpareVoters = ({ members }: ClusterStatusContext, available: number): number =>
+  members.needsRecovery ? -1 : available - members.quorum.needed;
+
 function evaluateFaultTolerance(facts: ClusterStatusContext): ConditionFinding {
   const { members } = facts;
   if (areAllVolumesEmpty(facts))
@@ -252,7 +256,7 @@ function evaluateFaultTolerance(facts: ClusterStatusContext): ConditionFinding {
       `The cluster has two voters and no witness.${problems}${describeSingleCopy(facts)} ${risk} ${remedy}.`,
     );
   }
-  const spare = available - needed;
+  const spare = countSpareVoters(facts, available);
   const count = describeLiveVoters({ voters, needed, alive: available });
   if (spare < 1) {
     const out = voters < desiredVoters ? ` (the spec requests ${desiredVoters})` : "";

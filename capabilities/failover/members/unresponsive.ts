@@ -44,7 +44,9 @@ export function describeLostMember(
   // controller itself may also be partitioned.
   const { leader, assessed, getAssessment } = facts.members;
   const assessment = getAssessment(name);
-  if (leader === undefined || (assessment && describeRebuildLoss(assessed, assessment) !== undefined))
+  if (leader && assessment && describeRebuildLoss(assessed, assessment) !== undefined)
+    return `unresponsive for ${minutes}${where}. Bring it back online if possible: it may hold data that no other member has`;
+  if (leader === undefined)
     return `unresponsive for ${minutes}${where}. Bring it back online, and do not delete its volume: it may hold the only copy of some commits`;
   if (usesEphemeralStorage(facts.cluster.spec))
     return `unresponsive for ${minutes}${where}. If it is permanently lost, run: kubectl delete pod ${resourceNames.pod(name)} --force`;
