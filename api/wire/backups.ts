@@ -353,7 +353,7 @@ export type DatabaseSwapResult =
       /** A message for each view, trigger, routine or event that MySQL failed to recreate. */
       readonly refused: readonly string[];
     }
-  | { readonly error: string; readonly corruption?: CopyCorruption };
+  | { readonly error: string };
 
 /** Where a Job finds user-supplied SQL. */
 export interface InitSqlSource {
@@ -422,7 +422,7 @@ export type BackupJobResult =
        */
       readonly accounts?: readonly string[];
     }
-  | { readonly error: string };
+  | { readonly error: string; readonly corruption?: CopyCorruption };
 
 // Files for the agent of a restored cluster
 

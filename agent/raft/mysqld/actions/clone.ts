@@ -133,13 +133,6 @@ function listDonors({ options }: MysqldServer, { donor, leader }: CloneAction): 
   return [offered.find((member) => getInstanceName(member) === required) ?? required];
 }
 
-/** A clone copies the damage, so it inherits the mark. Returns whether there is one. @throws if that is unknown */
-async function saveMarkOf({ options, corruption }: MysqldServer, donor: MemberId): Promise<boolean> {
-  const mark = await options.fetchPeerCorruption?.(donor);
-  await corruption.saveDonorMark(mark);
-  return mark !== undefined;
-}
-
 /**
  * Prefers the requested donor and falls back to the primary. The requested one may have a stopped applier or
  * an empty volume by now, and cloning it would destroy one of the few copies of the data. @throws
@@ -151,8 +144,9 @@ async function selectDonor(server: MysqldServer, action: CloneAction, last: Raft
   const rejections: string[] = [];
   for (const member of listDonors(server, action)) {
     try {
-      const isMarked = await saveMarkOf(server, member);
-      if (member === leader ? avoidsLeader === true : isMarked) throw new Error("its data is corrupt");
+      const mark = await server.options.fetchPeerCorruption?.(member);
+      if (member === leader ? avoidsLeader === true : mark) throw new Error("its data is corrupt");
+      await server.corruption.saveDonorMark(mark);
       const { executed, version, password, isOffline } = await queryPeerGtids(server.options, member);
       // It may have lost power since it was chosen, and its data may not be verified yet.
       if (isOffline && member !== leader) throw new Error("it is no longer serving as a replica");
@@ -216,7 +210,7 @@ async function startOnClonedData(server: MysqldServer, donor: MemberId): Promise
  */
 export async function cloneFromGroupMember(server: MysqldServer, donor: MemberId): Promise<void> {
   const { password } = await queryPeerGtids(server.options, donor);
-  await saveMarkOf(server, donor);
+  await server.corruption.saveDonorMark(await server.options.fetchPeerCorruption?.(donor));
   const session = server.session("clone");
   const next = server.nextExit();
   try {

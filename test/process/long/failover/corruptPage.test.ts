@@ -1,6 +1,6 @@
 /** Tests how complete agents react when InnoDB reads a damaged page. */
 import { readFileSync } from "node:fs";
-import { writeFile } from "node:fs/promises";
+import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import {
@@ -95,7 +95,7 @@ async function purgeMissedLogs(others: readonly LoopbackInstance[]): Promise<voi
 }
 
 /** Marks two of three members, clones the third from them, and repairs all by dropping the table. */
-async function expectInheritedMark(cluster: LoopbackCluster): Promise<void> {
+async function expectInheritedMark(cluster: LoopbackCluster, { keepsData = false } = {}): Promise<void> {
   await createTable(cluster);
   const [first, second, recipient] = cluster.instances;
   for (const donor of [first, second]) await damage(cluster, donor);
@@ -105,6 +105,11 @@ async function expectInheritedMark(cluster: LoopbackCluster): Promise<void> {
   for (const donor of [second, first]) {
     await readPageInBackground(donor);
     await waitForCorruption(donor);
+  }
+  // A Raft member does not give up its data for that of an open, corrupt leader.
+  if (!keepsData) {
+    await rm(getDatadir(recipient), { recursive: true });
+    await mkdir(getDatadir(recipient));
   }
   await recipient.start();
   await waitForCorruption(recipient);
@@ -261,7 +266,7 @@ test.each([
 testInNamespace("a clone inherits the mark in a group, until the table is dropped", async () => {
   const { cluster } = await startGroupCluster({ config });
   await cluster.putIntent({ initialised: true });
-  await expectInheritedMark(cluster);
+  await expectInheritedMark(cluster, { keepsData: true });
 });
 
 test("a failed backup marks only the member that stores the page, and a clone uses the required donor", async () => {
