@@ -28,13 +28,7 @@ export function deriveDesiredGroupCluster(
   // primary.
   if (durable.formerClusterIds.includes(clusterId)) {
     const alone = { members: [getInstanceName(durable.memberId)], stopped: false, lastObservedGtids: "" };
-    return {
-      ...desired,
-      ...alone,
-      isSoleSurvivor: true,
-      clusterId: durable.clusterId,
-      formerClusterIds: durable.formerClusterIds,
-    };
+    return { ...desired, ...alone, clusterId: durable.clusterId, formerClusterIds: durable.formerClusterIds };
   }
   // The members of the old cluster may still form a group, which must never open again.
   return formerClusterIds.includes(durable.clusterId) ? { ...desired, members: [] } : desired;

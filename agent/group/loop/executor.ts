@@ -7,7 +7,7 @@ import { computeBackoffMs } from "../../../utils/backoff";
 import { buildBootstrapVote } from "../core/bootstrapVote";
 import { needsCloneToJoin, selectIntactDonor } from "../core/cloneDecision";
 import { findGtidsToAdopt } from "../core/localTransactions";
-import { containsAllGtids, filterRecentReports } from "../core/reports";
+import { filterRecentReports } from "../core/reports";
 import type { GroupAction } from "../core/types";
 import { computeAutoIncrementOffset } from "../core/multiPrimary";
 import type { MultiPrimarySettings } from "../mysqld/port";
@@ -15,7 +15,13 @@ import type { GroupJoinSettings } from "../mysqld/sql";
 import { DataDirectoryLostError } from "../../mysqld/lifecycle/boot";
 import { shouldDisconnectClients } from "./promotion";
 import type { GroupStateStore, DesiredGroupCluster } from "./stateStore";
-import { GROUP_STEP, buildGroupPeerReport, isGroupModeSettled, isGroupLeader } from "./state";
+import {
+  GROUP_STEP,
+  buildGroupPeerReport,
+  hasBacklogToApply,
+  isGroupModeSettled,
+  isGroupLeader,
+} from "./state";
 import { listSuccessors } from "./switchoverTarget";
 
 const RETRY_BACKOFF = { initialMs: 1_000, maxMs: 30_000 } as const;
@@ -32,8 +38,6 @@ export class GroupActionExecutor {
   private bootstrapCause: "bootstrap" | "restart" | undefined;
   /** When clients were last disconnected for a promotion. It is infinite while that is in progress. */
   private disconnectedAt = -Infinity;
-  /** The received GTIDs when the relay log was last applied outside the group without an error. */
-  private checkedBacklog: GtidText | undefined;
   private recoveryRetryAt = -Infinity;
   /** This agent joined without data, and the member has not been online since. */
   private isReplayingHistory = false;
@@ -112,8 +116,8 @@ export class GroupActionExecutor {
   }
 
   /** Starts the step, if any, that the applier needs before the member may join or bootstrap a group. */
-  repairApplier({ isSoleSurvivor }: DesiredGroupCluster): void {
-    const { observation, durable, applierError, backlogErrno } = this.store.state;
+  repairApplier(): void {
+    const { observation, durable, applierError, backlogErrno, abandonedBacklog } = this.store.state;
     if (observation?.memberState === "in") this.isReplayingHistory = false;
     if (observation === undefined || durable.cloning) return;
     // Such a member has never served, and has only what it copied from the group.
@@ -122,10 +126,9 @@ export class GroupActionExecutor {
         await this.leave();
         await this.store.save({ cloning: true, abstain: false });
       });
-    const { memberState, executed, received } = observation;
-    if (memberState !== "out" || received === this.checkedBacklog || containsAllGtids(executed, received))
-      return;
-    if (isSoleSurvivor && backlogErrno !== undefined)
+    const { memberState, received } = observation;
+    if (memberState !== "out" || !hasBacklogToApply(this.store.state)) return;
+    if (received === abandonedBacklog && backlogErrno !== undefined)
       this.attempt("discard the relay log", () => this.store.ports.mysqld.discardBacklog());
     else this.attempt(GROUP_STEP.applyBacklog, () => this.applyBacklog(received));
   }
@@ -134,7 +137,7 @@ export class GroupActionExecutor {
     const backlogErrno = await this.store.ports.mysqld.applyBacklog();
     this.store.set({ backlogErrno });
     if (backlogErrno !== undefined) throw new Error(`the applier failed with error ${backlogErrno}`);
-    this.checkedBacklog = received;
+    this.store.set({ checkedBacklog: received });
   }
 
   async execute(action: GroupAction, desired: DesiredGroupCluster): Promise<void> {

@@ -102,7 +102,10 @@ export class GroupMemberLoop {
   }
 
   becomeSoleMember(clusterId: string): void {
-    this.store.set({ peerReports: [], bootstrapRequest: undefined });
+    // The recovery plan names the relay log as a loss only if the applier has already failed.
+    const abandonedBacklog =
+      this.state.backlogErrno === undefined ? undefined : this.state.observation?.received;
+    this.store.set({ peerReports: [], bootstrapRequest: undefined, abandonedBacklog });
     const { memberId, term, formerClusterIds, clusterId: before } = this.state.durable;
     const ids = { clusterId, formerClusterIds: [...formerClusterIds, before] };
     void this.store
@@ -174,7 +177,7 @@ export class GroupMemberLoop {
       await this.ports.mysqld.abortJoin();
     if (this.state.isShuttingDown || desired === undefined || !isIdle || !this.executor.isIdle) return;
     if (this.state.mysqld === "down") return this.executor.startMysqld();
-    this.executor.repairApplier(desired);
+    this.executor.repairApplier();
     if (!this.executor.isIdle) return;
     const lastAction = this.decide(desired);
     if (JSON.stringify(lastAction) !== JSON.stringify(this.state.lastAction)) this.store.set({ lastAction });

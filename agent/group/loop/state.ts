@@ -1,5 +1,5 @@
 /** The state of a group member, and the report that it sends to its peers. */
-import { hasGtid, parseGtidSet } from "../../../api/mysql/gtid";
+import { hasGtid, parseGtidSet, type GtidText } from "../../../api/mysql/gtid";
 import { GROUP_REPORT_TYPE, type GroupMemberReport } from "../../../api/wire/group";
 import type { FailoverRecord, MysqldState } from "../../../api/wire/memberStatus";
 import type { ReceivedGroupReport, LastKnownGroup, GroupAction, GroupBootstrapRequest } from "../core/types";
@@ -52,12 +52,21 @@ export interface GroupMemberState {
   readonly applierError?: ApplierError;
   /** MySQL's error number, if the last attempt to apply the relay log outside the group failed. */
   readonly backlogErrno?: number;
+  /** The received GTIDs when the relay log was last applied outside the group without an error. */
+  readonly checkedBacklog?: GtidText;
+  /** The received GTIDs when an administrator accepted the loss of those that cannot be applied. */
+  readonly abandonedBacklog?: GtidText;
   readonly lagMs: number;
   /** The cause of the lag, as text that follows the member's name. */
   readonly lagCause?: string;
   readonly address: string;
   readonly node?: string;
 }
+
+export const hasBacklogToApply = ({ observation, checkedBacklog }: GroupMemberState): boolean =>
+  observation !== undefined &&
+  observation.received !== checkedBacklog &&
+  !containsAllGtids(observation.executed, observation.received);
 
 /** Keeps the first error until the member gets past the failed transaction or gives up its data. */
 export function trackApplierError(

@@ -36,8 +36,6 @@ export interface DesiredGroupCluster extends DesiredGroupState {
   readonly readOnly: boolean;
   /** This instance is being rebuilt, so an empty volume is always cloned. */
   readonly isRebuilding: boolean;
-  /** An administrator has chosen this member's data for the cluster, and accepted the loss of the rest. */
-  readonly isSoleSurvivor?: true;
 }
 
 type Durable = GroupMemberState["durable"];

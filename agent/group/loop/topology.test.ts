@@ -472,3 +472,34 @@ test("the members of a group learn each other's nodes for the EndpointSlices", a
   await waitUntil("the other members' reports", () => listNodes().length === 2, LIMIT_MS);
   expect(listNodes().sort()).toEqual(["node-of-shop-1", "node-of-shop-2"]);
 });
+
+test("a relay log delays a recovery until it has failed, and is discarded only by that recovery", async () => {
+  const members = await startHealthyGroup();
+  const survivor = members[1]!;
+  const { port, topology, commands } = survivor;
+  const observe = port.observeGroup!;
+  const fail = await new Promise<(errno: number) => void>((started) => {
+    port.observeGroup = async () => ({ ...(await observe()), received: survivor.group.formatGtids(99) });
+    port.applyBacklog = () => new Promise(started);
+    port.discardBacklog = () => {
+      commands.push("discard");
+      return Promise.resolve(void (port.observeGroup = observe));
+    };
+    for (const member of members) member.hasAgentExited = member !== survivor;
+    for (const member of members) member.crash();
+  });
+  expect(topology.recovery.getSurvivorState().blocker?.reason).toBe("shop-1 is still applying its relay log");
+
+  await new Promise<void>((retried) => {
+    port.applyBacklog = () => Promise.resolve(1594).finally(retried);
+    fail(1594);
+  });
+  expect(topology.report().applierError).toBe("the applier failed with error 1594");
+  expect(topology.recovery.getSurvivorState().blocker).toBeUndefined();
+  expect(commands).toEqual(["join"]);
+
+  topology.recovery.becomeSoleMember(NEXT);
+  await waitUntil("the survivor is the leader", () => topology.canCommit(), LIMIT_MS);
+  expect(commands).toEqual(["join", "discard", "found"]);
+  expect(topology.report().applierError).toBeUndefined();
+});

@@ -42,7 +42,7 @@ import {
   isGroupSecondaryReadable,
 } from "./member";
 import { buildGroupStatusReport } from "./report";
-import { isGroupLeader, type GroupMemberState } from "./state";
+import { hasBacklogToApply, isGroupLeader, type GroupMemberState } from "./state";
 import { selectGroupSwitchoverTarget } from "./switchoverTarget";
 import { deriveDesiredGroupCluster } from "./desiredState";
 
@@ -292,7 +292,8 @@ class GroupTopology implements ReplicationTopology {
 }
 
 /** Explains why this member cannot be the sole survivor, regardless of which other members respond. */
-function findRecoveryBlocker({ mysqld, observation, durable }: GroupMemberState): SurvivorState["blocker"] {
+function findRecoveryBlocker(state: GroupMemberState): SurvivorState["blocker"] {
+  const { mysqld, observation, durable, backlogErrno } = state;
   const name = getInstanceName(durable.memberId);
   if (mysqld !== "running" || observation === undefined)
     return {
@@ -303,5 +304,9 @@ function findRecoveryBlocker({ mysqld, observation, durable }: GroupMemberState)
     return { reason: `${name} does not have a complete copy of the data` };
   if (observation.memberState === "in")
     return { code: "HasQuorum", reason: `${name} is in a group that still has a majority` };
-  return observation.memberState === "joins" ? { reason: `${name} is joining a group` } : undefined;
+  if (observation.memberState === "joins") return { reason: `${name} is joining a group` };
+  // What a recovery would lose is not known yet.
+  if (hasBacklogToApply(state) && backlogErrno === undefined)
+    return { code: "MysqldStarting", reason: `${name} is still applying its relay log` };
+  return undefined;
 }
