@@ -294,7 +294,7 @@ spec:
                       {
                         type: boolean,
                         default: false,
-                        description: "Set to true to rebuild an instance that has errant transactions, which no other instance has. Those transactions are lost. It corresponds to acceptDataLoss in other operations.",
+                        description: "Set to true to rebuild an instance that may hold data that no other instance has: errant transactions, acknowledged commits from before an asynchronous failover or a quorum recovery, or the last intact copy of a table. That data is lost. It corresponds to acceptDataLoss in other operations.",
                       }
                 upgrade:
                   type: object
@@ -479,7 +479,8 @@ spec:
                   description: >-
                     For restart, rebuild and fence. If true, an instance is restarted or rebuilt even when other
                     instances are not ready, provided that a majority remains available. An instance is fenced even if
-                    no majority remains.
+                    no majority remains. An instance that is diverged, corrupt or has a stopped applier is rebuilt even
+                    if writes stop during its clone.
                 cancel:
                   type: boolean
                   description: >-

@@ -81,6 +81,7 @@ export function buildMemberStatus(input: MemberStatusInput): MemberStatus {
     harmless: report.harmless,
     applierError: report.applierError,
     suspendedMs: report.suspendedMs,
+    lastTerms: report.lastTerms,
     abstains: report.abstains,
     rebuildsInPlace: report.rebuildsInPlace,
     corruption: snapshot.corruption,

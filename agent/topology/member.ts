@@ -84,6 +84,7 @@ export type TopologyStatusReport = Pick<
   | "harmless"
   | "applierError"
   | "abstains"
+  | "lastTerms"
   | "suspendedMs"
   | "rebuildsInPlace"
   | "quorum"

@@ -26,7 +26,7 @@ export interface MySQLOperationSpecRebuild {
   readonly instances: readonly string[];
   /** Source of the data: another instance or the latest backup. Default: "clone". */
   readonly from?: "clone" | "backup";
-  /** Set to true to rebuild an instance that has errant transactions, which no other instance has. Those transactions are lost. It corresponds to acceptDataLoss in other operations. Default: false. */
+  /** Set to true to rebuild an instance that may hold data that no other instance has: errant transactions, acknowledged commits from before an asynchronous failover or a quorum recovery, or the last intact copy of a table. That data is lost. It corresponds to acceptDataLoss in other operations. Default: false. */
   readonly acceptLoss?: boolean;
 }
 
@@ -146,7 +146,7 @@ export interface MySQLOperationSpec {
   readonly timeout?: number | string;
   /** How long after completion this object is deleted. It can be changed at any time. Default: "7d". */
   readonly ttl?: number | string;
-  /** For restart, rebuild and fence. If true, an instance is restarted or rebuilt even when other instances are not ready, provided that a majority remains available. An instance is fenced even if no majority remains. Default: false. */
+  /** For restart, rebuild and fence. If true, an instance is restarted or rebuilt even when other instances are not ready, provided that a majority remains available. An instance is fenced even if no majority remains. An instance that is diverged, corrupt or has a stopped applier is rebuilt even if writes stop during its clone. Default: false. */
   readonly force?: boolean;
   /** Set to true to cancel the operation. A queued operation never starts, and a running one stops at the next safe point. A cancellation cannot be reverted. */
   readonly cancel?: boolean;

@@ -208,7 +208,6 @@ const MEMBER_REASONS: readonly string[] = [
   "Diverged",
   "Corrupt",
   "Full",
-  "StartupFailed",
 ];
 
 /** Whether `status.nextStep` is the remedy for a condition. Stalled is Broken only for a replica cluster's link. */

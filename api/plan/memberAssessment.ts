@@ -221,11 +221,13 @@ function listAbilities(
   const can = (ability: Ability): boolean =>
     ABILITIES[!member && peer ? "CatchingUp" : state].includes(ability);
   const isRunning = kind === "witness" || !member || member.mysqld === "running";
-  const canVote = can("vote") && isRunning && isCountedByLeader(view);
+  const isPresent = isRunning && isCountedByLeader(view);
+  // An abstaining member acknowledges, but the leader does not count on its vote.
+  const canVote = can("vote") && isPresent && peer?.canVote !== false;
   const isUsable = kind !== "witness" && isAsReadyAsPossible(member, leader);
   return {
     canVote,
-    canAcknowledge: canVote && can("acknowledge") && kind === "voter" && peer?.receiving !== false,
+    canAcknowledge: isPresent && can("acknowledge") && isReceivingVoter(kind, view),
     canTakeOver: canVote && can("takeOver") && isUsable,
     canDonate: can("donate") && isUsable,
   };
@@ -235,8 +237,10 @@ function listAbilities(
 const isAsReadyAsPossible = (member: MemberStatus | undefined, leader: MemberStatus | undefined): boolean =>
   member?.ready === true || !leader || leader === member;
 
-const isCountedByLeader = ({ isVoter, isSilent, peer }: LeaderView): boolean =>
-  isVoter && !isSilent && peer?.canVote !== false;
+const isCountedByLeader = ({ isVoter, isSilent }: LeaderView): boolean => isVoter && !isSilent;
+
+const isReceivingVoter = (kind: MemberKind, { peer }: LeaderView): boolean =>
+  kind === "voter" && peer?.receiving !== false;
 
 /** With a witness, the primary votes out the members that do not acknowledge (protocol.md, Witness). */
 function countRequiredCopies({ members, topology, quorum }: AssessedCluster): number {
@@ -247,7 +251,8 @@ function countRequiredCopies({ members, topology, quorum }: AssessedCluster): nu
 /** The elected primary cannot open until a member is repaired. */
 export function lacksAcknowledgers(cluster: AssessedCluster): boolean {
   const able = cluster.members.filter(
-    ({ kind, canVote, state }) => kind === "voter" && canVote && state !== "Diverged",
+    ({ kind, canVote, canAcknowledge, state }) =>
+      canAcknowledge || (kind === "voter" && canVote && state !== "Diverged"),
   );
   return able.length < countRequiredCopies(cluster);
 }
@@ -261,7 +266,7 @@ export function canServeWithout(cluster: AssessedCluster, names: readonly string
   const needed = computeElectionQuorum(cluster.quorum.voters);
   const lostVotes = leaving.filter(({ canVote }) => canVote).length;
   // An agent whose mysqld is down still renews the primary's lease.
-  if (lostVotes === 0)
+  if (lostVotes === 0 && !leaving.some(({ canAcknowledge }) => canAcknowledge))
     return (
       others.filter(({ canVote, state }) => canVote || !["Unreachable", "Fenced", "Empty"].includes(state))
         .length >= needed

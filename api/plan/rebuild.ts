@@ -32,10 +32,12 @@ export interface RebuildOptions {
   readonly force?: boolean;
   /** A restore from a backup and an automatic replacement cannot happen in place. */
   readonly needsNewVolume?: boolean;
+  readonly isFromBackup?: boolean;
 }
 
 export const getRebuildOptions = (operation: MySQLOperation): RebuildOptions => ({
   force: operation.spec.force,
+  isFromBackup: operation.spec.rebuild?.from === "backup",
   needsNewVolume:
     operation.spec.rebuild?.from === "backup" || getReplacedInstanceName(operation) !== undefined,
 });
@@ -79,7 +81,7 @@ export function decideRebuild(
   target: AssessedMember,
   options: RebuildOptions = {},
 ): RebuildDecision {
-  const obstacle = findDataObstacle(cluster, target);
+  const obstacle = findDataObstacle(cluster, target, options);
   if (obstacle) return obstacle;
   // A new volume is a new member, which only an open primary can add.
   if (cluster.isOpen && canServeWithout(cluster, [target.name])) return { verdict: "wipe" };
@@ -107,7 +109,11 @@ function decideForNeededMember(
 
 const NEEDED = "is needed for the quorum or to acknowledge commits";
 
-function findDataObstacle(cluster: AssessedCluster, target: AssessedMember): RebuildObstacle | undefined {
+function findDataObstacle(
+  cluster: AssessedCluster,
+  target: AssessedMember,
+  options: RebuildOptions,
+): RebuildObstacle | undefined {
   if (target.elected) return obstruct("refused", "is the primary", "Switch over first.");
   if (target.state === "Fenced") return obstruct("refused", "is fenced", "Unfence it first.");
   const leader = cluster.members.find(({ elected }) => elected);
@@ -120,9 +126,7 @@ function findDataObstacle(cluster: AssessedCluster, target: AssessedMember): Reb
   const donors = listDonors(cluster, target);
   if (donors.length === 0 && target.canDonate)
     return obstruct("refused", "has the last healthy copy of the data", "Repair another instance first.");
-  // A Raft member clones a corrupt primary only if that primary cannot open without it.
-  const mayCloneCorrupt = leader.state === "Corrupt" && (cluster.topology === "group" || !cluster.isOpen);
-  if (donors.length === 0 && target.kind !== "witness" && !mayCloneCorrupt)
+  if (donors.length === 0 && !options.isFromBackup && needsIntactDonor(cluster, target, leader))
     return obstruct("refused", "has no intact donor", "Follow the advice of the condition StorageHealthy.");
   // The other volumes disappear with their pods, so losing those pods during the clone would lose all data.
   if (!target.volumeDeleted && [leader, ...donors].every(({ volumeDeleted }) => volumeDeleted))
@@ -134,6 +138,13 @@ function findDataObstacle(cluster: AssessedCluster, target: AssessedMember): Reb
   return undefined;
 }
 
+/** A Raft member clones a corrupt primary only if that primary cannot open without it. */
+const needsIntactDonor = (
+  { topology, isOpen }: AssessedCluster,
+  target: AssessedMember,
+  leader: AssessedMember,
+): boolean => target.kind !== "witness" && (leader.state !== "Corrupt" || (topology !== "group" && isOpen));
+
 function findEarlierRepair(
   { members, isOpen }: AssessedCluster,
   target: AssessedMember,
@@ -141,7 +152,7 @@ function findEarlierRepair(
 ): RebuildObstacle | undefined {
   const absent = members.filter(
     ({ name, kind, canVote, canAcknowledge }) =>
-      name !== target.name && kind !== "learner" && !(kind === "witness" ? canVote : canAcknowledge),
+      name !== target.name && kind !== "learner" && !(canVote && (kind === "witness" || canAcknowledge)),
   );
   if (absent.length === 0) return undefined;
   const problem = isOpen ? NEEDED : "could not rejoin until the primary accepts writes";

@@ -30,6 +30,10 @@ function decide(reports: readonly Partial<MemberStatus>[], groupSize?: number) {
 
 test.each<[string, Partial<MemberStatus>[]]>([
   ["an intact member is ahead", [{}, AHEAD]],
+  [
+    "the last leader has the vote of a member that lost power",
+    [{ lastTerms: { won: 1, received: 0, barrier: 1 } }, { mysqld: "down", abstains: true }],
+  ],
   ["a voter is restarting", [{}, STARTING]],
   ["the former primary is restarting beside a stopped applier", [{}, { ...STOPPED, ...AHEAD }, STARTING]],
   ["a stopped applier is not ahead", [{}, STOPPED]],
@@ -41,6 +45,7 @@ test.each<[string, Partial<MemberStatus>[]]>([
 test.each<[string, Partial<MemberStatus>[], string]>([
   ["only a stopped applier has the last commits", [{}, { ...STOPPED, ...AHEAD }], `${UUID}:8-9 of shop-1`],
   ["the primary was lost during a clone", [{}, { abstains: true }], "exist only on shop-2"],
+  ["all voters abstain", [{ abstains: true }, { abstains: true }, { abstains: true }], "before its clone"],
   ["a voter cannot start", [{}, { ...STARTING, cause: "error" }], "shop-1, which cannot start mysqld"],
 ])("recovery names the loss although a majority responds if %s", (_, reports, loss) => {
   expect(decide(reports)).toMatchObject({ mayBeLost: expect.stringContaining(loss) });
@@ -48,10 +53,19 @@ test.each<[string, Partial<MemberStatus>[], string]>([
 });
 
 test("recovery needs no consent if the survivor has everything that any voter has", () => {
-  expect(decide([{ abstains: true }, STOPPED, STOPPED])).toMatchObject({ lossless: true });
+  expect(decide([{}, { abstains: true }, { abstains: true }])).toMatchObject({ lossless: true });
 });
 
 test("only a group recovers from a stopped applier, and names what that member has not applied", () => {
   expect(decide([STOPPED])).toMatchObject({ code: "NotPossible" });
   expect(decide([STOPPED], 3)).toMatchObject({ mayBeLost: expect.stringContaining(`${UUID}:4-7 of shop-0`) });
+});
+
+test("a corrupt member may survive only if it has commits that the intact one lacks", () => {
+  const corrupt = { corruption: { since: "", tables: [] } };
+  expect(decide([corrupt, {}], 3)).toMatchObject({ code: "NotPossible" });
+  expect(decide([{ ...corrupt, ...AHEAD }, {}], 3)).toMatchObject({ corrupt: true });
+  expect(decide([{}, { ...corrupt, ...AHEAD }], 3)).toMatchObject({
+    mayBeLost: expect.stringContaining("A failover to shop-1 would keep them"),
+  });
 });

@@ -45,11 +45,11 @@ export const dropUnappliedTransactions = (member: MemberStatus): MemberStatus =>
     ? member
     : { ...member, applierError: undefined, phase: "", received: member.executed };
 
-/** The member votes, or will once mysqld has started. One that has lost its data waits for a primary. */
+/** The member votes, or will once mysqld has started. An abstaining member needs no mysqld. */
 function willVote(member: MemberStatus): boolean {
   const { role, mysqld, cause, abstains } = member;
   if (["Fenced", "Full", "Cloning"].includes(assessMemberReport(member).state)) return false;
-  return role === "witness" || mysqld === "running" || (cause === undefined && !abstains);
+  return role === "witness" || mysqld === "running" || cause === undefined || abstains === true;
 }
 
 const willStand = (member: MemberStatus): boolean =>
@@ -76,6 +76,14 @@ function canBootstrapGroup({ voters, statuses }: Electorate, groupSize: number):
     .some((candidate) => candidate.mysqld !== "running" || !reporting.some((one) => isAhead(one, candidate)));
 }
 
+/** protocol.md, Abstaining. An older candidate is known to have won only the terms in which it opened. */
+function doesAbstainerAccept({ lastTerms, term }: MemberStatus, candidate: MemberStatus): boolean {
+  if (candidate.mysqld !== "running") return true;
+  const last = lastTerms ? Math.max(lastTerms.won, lastTerms.received) : term;
+  const { won = candidate.lastWritable?.term ?? 0, barrier = 0 } = candidate.lastTerms ?? {};
+  return won >= last || barrier > last;
+}
+
 /** True during an ordinary election or restart. */
 export function canElectPrimary(electorate: Electorate): boolean {
   const { voters, statuses, groupSize } = electorate;
@@ -84,12 +92,9 @@ export function canElectPrimary(electorate: Electorate): boolean {
   const needed = computeElectionQuorum(voters.length);
   // The most advanced candidate gets the votes of the other candidates.
   const acceptsBest = (one: MemberStatus): boolean => one.role === "witness" || willStand(one);
-  // An abstaining member votes only for its last leader (protocol.md, Abstaining).
-  const isLastLeaderStanding =
-    voting.length === voters.length && voting.every((one) => one.abstains ?? acceptsBest(one));
   const supports = (one: MemberStatus, candidate: MemberStatus): boolean =>
     one.abstains
-      ? isLastLeaderStanding
+      ? doesAbstainerAccept(one, candidate)
       : acceptsBest(one) || candidate.mysqld !== "running" || !isAhead(one, candidate);
   return voting
     .filter(willStand)
@@ -120,7 +125,7 @@ export interface RecoveryRefusal {
 
 export type RecoveryDecision =
   | RecoveryRefusal
-  | Pick<QuorumRecoveryPlan, "reachable" | "missing" | "mayBeLost" | "lossless" | "received">;
+  | Pick<QuorumRecoveryPlan, "reachable" | "missing" | "mayBeLost" | "lossless" | "received" | "corrupt">;
 
 /** Released plugins match the phrases "nothing is lost" and "plan there first". */
 export function decideRecovery(request: RecoveryRequest): RecoveryDecision {
@@ -144,9 +149,17 @@ export function decideRecovery(request: RecoveryRequest): RecoveryDecision {
   const losses = [
     ...[survivor, ...others].flatMap((one) => describeDiscardedData(one, kept)),
     ...describeMissingData(request, missing),
+    ...describeOwnDamage(survivor),
   ];
   const { received = "" } = kept;
-  if (losses.length > 0) return { received, reachable, missing, mayBeLost: losses.join(" ") };
+  if (losses.length > 0)
+    return {
+      received,
+      reachable,
+      missing,
+      mayBeLost: losses.join(" "),
+      ...(survivor.corruption && { corrupt: true }),
+    };
   const mayBeLost = `None: ${survivor.name} has every transaction of the other voters.`;
   return { received, reachable, missing, mayBeLost, lossless: true };
 }
@@ -157,9 +170,7 @@ function findRefusal(survivor: MemberStatus, others: readonly MemberStatus[]): R
     return refuse(`${survivor.name} ${assessMemberReport(survivor).problem ?? "has no data"}`);
   const fenced = others.find((one) => one.fenced)?.name;
   if (fenced !== undefined)
-    return refuse(
-      `${fenced} is fenced and may have more transactions: run kubectl porpoise unfence ${fenced}`,
-    );
+    return refuse(`${fenced} is fenced and may have more transactions: unfence it first`);
   const deferred = others.find(({ waitsForOthers }) => waitsForOthers);
   if (deferred)
     return {
@@ -167,7 +178,9 @@ function findRefusal(survivor: MemberStatus, others: readonly MemberStatus[]): R
       reason: `${deferred.name} may have more transactions but cannot report them while its mysqld is down: request a recovery plan there first`,
     };
   // Every other member becomes a clone of the survivor.
-  const intact = survivor.corruption && others.find((one) => canSurvive(one) && !one.corruption);
+  const intact =
+    survivor.corruption &&
+    others.find((one) => canSurvive(one) && !one.corruption && !isAhead(survivor, one));
   if (intact) return refuse(`${survivor.name} has corrupt data: recover from ${intact.name} instead`);
   // Two members that each have something that the other lacks must not refer to each other.
   const better = others.find(
@@ -188,15 +201,25 @@ function describeDiscardedData(member: MemberStatus, survivor: MemberStatus): re
   const errantLoss = errant === "" ? [] : [`The errant transactions ${errant} of ${name}.`];
   if (received === undefined)
     return [
-      state === "Starting" && willVote(member)
+      state === "Starting" && !member.abstains
         ? `${name} may have more transactions: wait until mysqld is running there.`
         : `Commits that exist only on ${name}, which ${problem}.`,
       ...errantLoss,
     ];
   const extra = formatGtidSet(subtractGtidSet(getVotingGtids(member), getVotingGtids(survivor)));
   if (extra === "") return errantLoss;
-  return [`The transactions ${extra} of ${name}, which may have been acknowledged.`, ...errantLoss];
+  const alternative =
+    state === "Corrupt" ? ` A failover to ${name} would keep them, but also its corrupt data.` : "";
+  return [
+    `The transactions ${extra} of ${name}, which may have been acknowledged.${alternative}`,
+    ...errantLoss,
+  ];
 }
+
+const describeOwnDamage = ({ name, abstains, corruption }: MemberStatus): readonly string[] => [
+  ...(abstains ? [`Commits that ${name} acknowledged before its clone or a power loss.`] : []),
+  ...(corruption ? [`Any intact copy of the tables that are corrupt on ${name}.`] : []),
+];
 
 function describeMissingData(
   { survivor: { name, configuration }, receivedTerm }: RecoveryRequest,

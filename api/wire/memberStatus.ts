@@ -287,6 +287,8 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
   applierError: maybe(stringSchema),
   /** The member has lost transactions that it acknowledged (protocol.md, Abstaining). Since 0.6.0. */
   abstains: trueOrAbsentSchema,
+  /** The last terms that the member won, received in and has the barrier of, which abstainers vote by. Since 0.6.0. */
+  lastTerms: maybe(objectSchema({ won: numberSchema, received: numberSchema, barrier: numberSchema })),
   /** For how long this agent has paused clients in stalls that it rode out as the primary. Since 0.6.0. */
   suspendedMs: maybe(numberSchema),
   /** The agent supports POST /v1/rebuild (rebuild.ts). Group members and agents up to 0.5.0 do not. */

@@ -49,6 +49,8 @@ export const QUORUM_RECOVERY_PLAN_SCHEMA = objectSchema({
   mayBeLost: stringSchema,
   /** The recovery discards nothing, so it needs no consent. Agents up to 0.5.0 omit this. */
   lossless: trueOrAbsentSchema,
+  /** The survivor has corrupt data, so the plan of an intact member is preferred. Since 0.6.0. */
+  corrupt: trueOrAbsentSchema,
 });
 export type QuorumRecoveryPlan = InferMessage<typeof QUORUM_RECOVERY_PLAN_SCHEMA>;
 

@@ -25,7 +25,7 @@ test("rejects a failover while there is a primary, or to a member without data",
 
 test("describes the data that a failover may lose", async () => {
   expect(await getOperationMessages(failover("shop-2"), CLUSTER_WITHOUT_QUORUM)).toEqual([
-    "plan: failover: shop-2 only reports the possible data loss; no data is discarded without acceptDataLoss: true",
+    "plan: failover: shop-2 recovers the cluster if nothing can be lost, and otherwise only reports the loss",
   ]);
   expect(await getOperationMessages(failover("shop-2", true), CLUSTER_WITHOUT_QUORUM)).toEqual([
     "plan: failover: shop-2 becomes the only member of a new cluster; the other members clone its data",

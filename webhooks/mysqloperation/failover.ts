@@ -32,9 +32,7 @@ export const failoverRules: OperationTypeRules = {
           `failover: ${to} becomes the only member of a new cluster; the other members clone its data`,
           "irreversible: commits that exist only on the other members are lost",
         ]
-      : [
-          `failover: ${to} only reports the possible data loss; no data is discarded without acceptDataLoss: true`,
-        ];
+      : [`failover: ${to} recovers the cluster if nothing can be lost, and otherwise only reports the loss`];
   },
 };
 

@@ -7,6 +7,7 @@ import { isReadOnlyPrimary } from "../../../api/wire/site";
 import { computeElectionQuorum } from "../../../api/plan/quorum";
 import type { MysqldSnapshot } from "../../mysqld/snapshot";
 import {
+  buildLogSummary,
   isAsyncCluster,
   describeMembershipWait,
   buildZoneDurabilityStatus,
@@ -64,6 +65,11 @@ export function buildRaftStatusReport(input: RaftStatusInput): TopologyStatusRep
     errant: state.durable.errantGtids,
     harmless: state.harmless,
     applierError: state.mysqld === "running" ? snapshot.applierError : undefined,
+    lastTerms: {
+      won: state.durable.lastWonTerm,
+      received: state.durable.receivedTerm,
+      barrier: buildLogSummary(state.durable, state.received).lastTerm,
+    },
     abstains: state.durable.abstain || undefined,
     rebuildsInPlace: !state.dataless || undefined,
     suspendedMs: Math.round(state.suspendedMs ?? 0),

@@ -1,6 +1,6 @@
 /**
  * Chooses the one command that an administrator should run next, given the state of all members (ADR 0100).
- * Steps that discard nothing come first. Pure.
+ * Pure.
  */
 import { isAboutMembers, NEXT_STEP_INTRODUCTION } from "../../../api/kinds/conditions";
 import { usesEphemeralStorage } from "../../../api/kinds/ephemeralStorage";
@@ -11,6 +11,7 @@ import { listExtraVolumes } from "../../../api/plan/extraVolumes";
 import { hasFullVolume, needsRebuild, type AssessedMember } from "../../../api/plan/memberAssessment";
 import { decideRebuild, describeRebuildLoss, sortForRebuild } from "../../../api/plan/rebuild";
 import { canSurvive, dropUnappliedTransactions } from "../../../api/plan/recovery";
+import type { ObservedInstance } from "../cluster/instance";
 import { isStopRequested, resolveClusterForMember } from "../cluster/cluster";
 import {
   joinInstanceNames,
@@ -37,12 +38,13 @@ export function chooseNextStep(
 ): NextStep {
   const { cluster, initialised, observed, members } = facts;
   if (!initialised || isStopRequested(cluster) || observed.inPlaceRestore?.isSwapping) return undefined;
-  const step =
-    adviseUnfence(facts) ??
-    adviseLargerVolumes(facts) ??
-    (members.assessments.some(({ elected }) => elected)
-      ? (adviseSwitchover(facts) ?? adviseRebuild(facts))
-      : adviseFailover(facts, conditions));
+  const isElected = members.assessments.some(({ elected }) => elected);
+  // A fence is deliberate, so it is lifted first only if the cluster is down.
+  const step = members.leader
+    ? (adviseLargerVolumes(facts) ?? adviseSwitchover(facts) ?? adviseRebuild(facts) ?? adviseUnfence(facts))
+    : (adviseUnfence(facts) ??
+      adviseLargerVolumes(facts) ??
+      (isElected ? adviseRebuild(facts) : adviseFailover(facts, conditions)));
   return step && { ...step, message: step.message.slice(0, MAX_STEP_LENGTH) };
 }
 
@@ -70,7 +72,6 @@ const listMembers = ({ members }: ClusterStatusContext): readonly AssessedMember
 const hasLasted = (since: string | undefined, ms: number, now: Date): boolean =>
   now.getTime() - Date.parse(since ?? "") >= ms;
 
-/** A fenced read replica must not hide the step that a voter needs. */
 function adviseUnfence(facts: ClusterStatusContext): NextStep {
   const all = listMembers(facts);
   const name = all.find((one) => readFencedInstances(facts.cluster)[one.name] && isUrgent(one, facts))?.name;
@@ -81,16 +82,17 @@ function adviseUnfence(facts: ClusterStatusContext): NextStep {
   };
 }
 
-const isUrgent = ({ kind }: AssessedMember, facts: ClusterStatusContext): boolean =>
-  kind !== "learner" ||
-  (facts.members.leader !== undefined &&
-    listMembers(facts).every(({ state }) => state === "Healthy" || state === "Fenced"));
+/** A read replica must not hide the step that ends an outage. */
+const isUrgent = ({ kind }: Pick<AssessedMember, "kind">, { members }: ClusterStatusContext): boolean =>
+  kind !== "learner" || members.leader !== undefined;
 
 /** StorageHealthy has the remedy for volumes that `spec.storage` cannot expand. */
 function adviseLargerVolumes(facts: ClusterStatusContext): NextStep {
   const { cluster, members, observed } = facts;
   const { size, autoGrow } = cluster.spec.storage;
-  const full = members.all.find(({ kind, member }) => kind !== "witness" && member && hasFullVolume(member));
+  const full = members.all.find(
+    ({ kind, member }) => kind !== "witness" && isUrgent({ kind }, facts) && member && hasFullVolume(member),
+  );
   if (!full || usesEphemeralStorage(cluster.spec)) return undefined;
   if (resolveClusterForMember(cluster, full).spec.storage.size !== size) return undefined;
   const {
@@ -102,7 +104,7 @@ function adviseLargerVolumes(facts: ClusterStatusContext): NextStep {
   if (waitsFor !== undefined || isNodeDirectory || (autoGrow && !isAtMax)) return undefined;
   const doubled = formatQuantity(2 * Math.max(capacityBytes, parseQuantity(autoGrow?.max ?? size)));
   return {
-    message: `Expand the volumes, because that of ${full.name} is full.`,
+    message: `Expand the volumes, because the volume of ${full.name} is full.`,
     command: formatPatch(facts, { storage: autoGrow ? { autoGrow: { max: doubled } } : { size: doubled } }),
   };
 }
@@ -157,8 +159,14 @@ function adviseOnRunningRebuild(target: AssessedMember, facts: ClusterStatusCont
   };
 }
 
-function isBeyondRepair(member: AssessedMember, { cluster, members, now }: ClusterStatusContext): boolean {
-  if (member.state !== "Unreachable") return needsRebuild(member) || member.state === "StartFailed";
+function isBeyondRepair(
+  member: AssessedMember,
+  { cluster, members, observed, now }: ClusterStatusContext,
+): boolean {
+  // The configuration is the likelier cause, unless the primary runs with it.
+  if (member.state === "StartFailed")
+    return members.leader !== undefined && !observed.rollout?.outdated.length;
+  if (member.state !== "Unreachable") return needsRebuild(member);
   const { pod, certificateMismatch, populatingFrom } =
     members.all.find(({ name }) => name === member.name) ?? {};
   if (member.canVote || certificateMismatch || populatingFrom !== undefined) return false;
@@ -200,7 +208,7 @@ function describeRebuild({ name, state }: AssessedMember): string {
 }
 
 /** Each of a member's volumes may be tied to its node. */
-export const listMemberClaims = (
+const listMemberClaims = (
   { name, kind }: Pick<AssessedMember, "name" | "kind">,
   { cluster }: ClusterStatusContext,
 ): readonly string[] => [
@@ -210,7 +218,10 @@ export const listMemberClaims = (
   ),
 ];
 
-function formatMemberDeletion(member: AssessedMember, facts: ClusterStatusContext): string {
+export function formatMemberDeletion(
+  member: Pick<AssessedMember, "name" | "kind">,
+  facts: ClusterStatusContext,
+): string {
   const pod = formatCommand(facts, `delete pod ${resourceNames.pod(member.name)}`, "--force");
   if (usesEphemeralStorage(facts.cluster.spec)) return pod;
   const claims = `delete pvc ${listMemberClaims(member, facts).join(" ")}`;
@@ -231,7 +242,8 @@ function adviseFailover(facts: ClusterStatusContext, conditions: readonly Cluste
   const { cluster, members, now } = facts;
   // Other reasons, such as a certificate mismatch or a planned restart, have their own remedies.
   const isDown = conditions.some(
-    (one) => one.type === "Available" && one.status === "False" && isAboutMembers(one),
+    (one) =>
+      one.type === "Available" && one.status === "False" && (isAboutMembers(one) || one.reason === "Stopped"),
   );
   if (!isDown || !hasLasted(cluster.status?.unavailableSince, ELECTION_GRACE_MS, now)) return undefined;
   if (members.needsRecovery) return adviseRecovery(facts);
@@ -243,11 +255,15 @@ function adviseFailover(facts: ClusterStatusContext, conditions: readonly Cluste
   };
 }
 
+const isPodStarting = ({ kind, member, pod }: ObservedInstance, { now }: ClusterStatusContext): boolean =>
+  kind !== "learner" && !member && !hasLasted(pod?.createdAt, PRESUMED_LOST_AFTER_MS, now);
+
 function adviseRecovery(facts: ClusterStatusContext): NextStep {
   const { cluster, members } = facts;
   const voters = listMembers(facts).filter(({ kind }) => kind !== "learner");
   // These members return with their data.
   if (voters.some(({ state }) => state === "Fenced" || state === "Full")) return undefined;
+  if (members.all.some((one) => isPodStarting(one, facts))) return undefined;
   const isGroup = cluster.spec.topology === "group";
   const survivor = members.all.find(
     ({ kind, member }) =>
@@ -263,7 +279,7 @@ function adviseRecovery(facts: ClusterStatusContext): NextStep {
       ? "Recover the cluster."
       : `Bring back ${joinInstanceNames(absent)} if possible, which loses nothing. Otherwise, recover the cluster.`;
   return {
-    message: `No intact member can be elected. ${advice} The command names the commits that may be lost, and asks before it discards them.`,
+    message: `No intact member can be elected. Do not delete any volume. ${advice} The command names the commits that may be lost, and asks before it discards them.`,
     command: formatCommand(facts, `porpoise recover ${cluster.metadata.name}`),
   };
 }

@@ -141,9 +141,12 @@ function explainMissingPrimary(facts: ClusterStatusContext): ConditionFinding {
     const reason = isLost ? " (data volume is empty)" : "";
     return falseCondition("Available", "NoQuorum", `${text}. Missing: ${missingVoters.join(", ")}${reason}.`);
   }
-  const text = `No primary is available yet (highest term: ${getHighestTerm(statuses)}). ${cause ?? describeInstanceStates(all)}.`;
+  const text = `No primary is available yet (highest term: ${getHighestTerm(statuses)}).${describeOutlook(members)} ${cause ?? describeInstanceStates(all)}.`;
   return falseCondition("Available", "NoPrimary", text);
 }
+
+const describeOutlook = ({ needsRecovery }: ClusterStatusContext["members"]): string =>
+  needsRecovery ? " The members that respond cannot elect one: see docs/recover.md." : "";
 
 function buildHiddenQuorumCondition({
   cluster,

@@ -266,7 +266,10 @@ describe("recovery from quorum loss", () => {
 });
 
 test.each([
-  [1, "kubectl delete pvc data-shop-2-0 volume0-shop-2-0 --wait=false; kubectl delete pod shop-2-0 --force"],
+  [
+    1,
+    "kubectl delete pvc data-shop-2-0 volume0-shop-2-0 -n retail --wait=false --ignore-not-found; kubectl delete pod shop-2-0 -n retail --force",
+  ],
   [8, "delete all its volumes, then pod shop-2-0"],
 ])("advises deleting all volumes of a lost member (extra volumes: %i)", async (count, advice) => {
   await harness.createReadyCluster();
@@ -292,7 +295,7 @@ test("reports how long a member has been unresponsive, and how to replace it", a
   harness.nowMs += 600_000;
   await harness.reconcile();
   expect(shop2()?.phase).toBe(
-    "unresponsive for 10m. If it is permanently lost, run: kubectl delete pvc data-shop-2-0 --wait=false; kubectl delete pod shop-2-0 --force",
+    "unresponsive for 10m. If it is permanently lost, run: kubectl delete pvc data-shop-2-0 -n retail --wait=false --ignore-not-found; kubectl delete pod shop-2-0 -n retail --force",
   );
   expect(harness.condition("Replicating").message).toContain("kubectl delete pvc data-shop-2-0");
   // Without a primary, the unresponsive member may hold the only copy of some commits.

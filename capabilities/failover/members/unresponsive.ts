@@ -1,9 +1,8 @@
 /** Tracks how long a member has been unresponsive, and advises on replacing it. */
 import { describeRebuildLoss } from "../../../api/plan/rebuild";
-import { listMemberClaims, PRESUMED_LOST_AFTER_MS } from "../../core/status/nextStep";
+import { formatMemberDeletion, PRESUMED_LOST_AFTER_MS } from "../../core/status/nextStep";
 import { formatDuration } from "../../../api/kinds/duration";
 import { resourceNames } from "../../../api/kinds/names";
-import { usesEphemeralStorage } from "../../../api/kinds/ephemeralStorage";
 import { isStopRequested } from "../../core/cluster/cluster";
 import { formatRfc3339 } from "../../../lib/kube/time";
 import type { ClusterStatusContext } from "../../core/reconciler/statusFacts";
@@ -48,11 +47,7 @@ export function describeLostMember(
     return `unresponsive for ${minutes}${where}. Bring it back online if possible: it may hold data that no other member has`;
   if (leader === undefined)
     return `unresponsive for ${minutes}${where}. Bring it back online, and do not delete its volume: it may hold the only copy of some commits`;
-  if (usesEphemeralStorage(facts.cluster.spec))
-    return `unresponsive for ${minutes}${where}. If it is permanently lost, run: kubectl delete pod ${resourceNames.pod(name)} --force`;
-  const claims = listMemberClaims(instance, facts).join(" ");
-  const commands = `kubectl delete pvc ${claims} --wait=false; kubectl delete pod ${resourceNames.pod(name)} --force`;
-  const text = `unresponsive for ${minutes}${where}. If it is permanently lost, run: ${commands}`;
+  const text = `unresponsive for ${minutes}${where}. If it is permanently lost, run: ${formatMemberDeletion(instance, facts)}`;
   // A command that is truncated in the status would delete too little.
   return text.length <= MAX_PHASE_LENGTH
     ? text

@@ -71,7 +71,9 @@ describe("FaultTolerant", () => {
     ["cannot vote at the moment", { peers: { "shop-2": { canVote: false } } }],
     ["is not replicating from the primary", switchedOver(6_000)],
   ])("is False if a voter responds but %s", (problem, scenario) => {
-    expect(evaluate("FaultTolerant", scenario)).toContain(
+    const [message, step] = evaluate("FaultTolerant", scenario).split(" Next step: ");
+    expect(step !== undefined).toBe(problem === "has errant transactions");
+    expect(message).toBe(
       `False/NoSpareVoter: 2 of 3 voters are available. shop-2 ${problem}. The cluster cannot tolerate another failure.`,
     );
   });

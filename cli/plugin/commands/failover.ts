@@ -9,7 +9,7 @@ export const failoverCommand = defineCommand({
   flags: {
     "accept-data-loss": {
       type: "boolean",
-      help: "Proceed even if commits that exist only on unreachable members are lost.",
+      help: "Proceed even if commits that exist only on other members are lost.",
     },
     ...OPERATION_FLAGS,
   },

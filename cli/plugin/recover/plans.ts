@@ -15,13 +15,16 @@ export interface RecoveryPlanResponse {
   readonly connectionError?: string;
 }
 
-/** Selects the member with the highest term and, among those, the most transactions. */
+/** Selects the intact member with the highest term and, among those, the most transactions. */
 export function selectRecoveryCandidate(
   responses: readonly RecoveryPlanResponse[],
 ): (RecoveryPlanResponse & { readonly plan: QuorumRecoveryPlan }) | undefined {
   const planned = responses.flatMap((one) => (one.plan ? [{ ...one, plan: one.plan }] : []));
   const count = ({ received }: QuorumRecoveryPlan): number => countGtids(parseGtidSet(received));
-  const [best] = planned.sort((a, b) => b.plan.lastTerm - a.plan.lastTerm || count(b.plan) - count(a.plan));
+  const intact = planned.filter(({ plan }) => !plan.corrupt);
+  const [best] = (intact.length > 0 ? intact : planned).sort(
+    (a, b) => b.plan.lastTerm - a.plan.lastTerm || count(b.plan) - count(a.plan),
+  );
   return best;
 }
 
