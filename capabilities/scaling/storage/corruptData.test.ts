@@ -40,8 +40,13 @@ const findCondition = ({ conditions }: ClusterStatus) =>
   conditions?.find(({ type }) => type === "StorageHealthy");
 
 test.each([
-  ["a replica", [{}, corrupt("shop.orders"), {}], /on shop-1, in "shop\.orders"\. Check the node's disk/],
-  ["the primary", [corrupt("a.b"), {}, {}], /on shop-0, in "a\.b"/],
+  [
+    "a replica",
+    [{}, corrupt("shop.orders"), {}],
+    /on shop-1, in "shop\.orders"\. Check the node's disk.*porpoise rebuild shop-1 -n retail$/,
+  ],
+  ["the primary", [corrupt("a.b"), {}, {}], /on shop-0, in "a\.b".*porpoise switchover shop/],
+  ["a primary without a successor", [corrupt("a.b"), { applierError: "1062" }], /drop each corrupt table/],
   ["a single instance", [corrupt("a.b")], /Drop each corrupt table.*restore a backup/],
   ["a table whose name has control characters", [corrupt("a.\u001b[2J")], /"a\.\\u001b\[2J"/],
   ["a member that cannot start", [{}, corrupt(), {}], /a tablespace that its log identifies/],
@@ -65,4 +70,12 @@ test("the report stays while the member does not respond, and ends when it is in
     message: findCondition(before)?.message.split(" Next step: ")[0],
   });
   expect(findCondition(computeStatus([{}, {}, null], before))?.status).toBe("True");
+});
+
+test("the report that release 0.5.0 wrote about an unresponsive member stays", () => {
+  const before = computeStatus([{}, corrupt("a.b"), {}]);
+  const released = JSON.parse(
+    JSON.stringify(before).replaceAll("There is a", "InnoDB found a"),
+  ) as ClusterStatus;
+  expect(findCondition(computeStatus([{}, null, {}], released))?.reason).toBe("Corrupt");
 });
