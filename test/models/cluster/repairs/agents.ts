@@ -103,6 +103,7 @@ export class ReplicatingAgents extends FakeAgents {
       term: 0,
       wonTerm: 0,
       receivedTerm: 0,
+      barrierTerm: 0,
       serverUuid: createServerUuid(this.cluster),
       received: [],
       executed: [],

@@ -37,6 +37,8 @@ export interface Member {
   /** The last terms in which it was elected, and in which it received from a leader. */
   wonTerm: number;
   receivedTerm: number;
+  /** The last term whose barrier it has. */
+  barrierTerm: number;
   serverUuid: string;
   /** The commits in its data and relay log, oldest first. Commits are numbered across all terms. */
   received: readonly number[];
@@ -112,6 +114,7 @@ export function elect(cluster: ClusterState, winner: Member): void {
 export function replicate(member: Member, source: Member): void {
   member.received = source.received;
   member.receivedTerm = source.term;
+  member.barrierTerm = source.barrierTerm;
   if (!member.isLagging && !member.isApplierStopped) member.executed = source.received;
 }
 

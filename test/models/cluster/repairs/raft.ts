@@ -52,7 +52,7 @@ const canCommit = (cluster: ClusterState, configuration = cluster.configuration)
 const grantsVote = (voter: Member, candidate: Member): boolean =>
   canVote(voter) &&
   (voter.abstains
-    ? candidate.wonTerm >= voter.receivedTerm || candidate.receivedTerm > voter.receivedTerm
+    ? candidate.wonTerm >= voter.receivedTerm || candidate.barrierTerm > voter.receivedTerm
     : getLastCommit(candidate) >= getLastCommit(voter));
 
 /** Lists the members that could win an election, the most likely winner first. */
@@ -137,6 +137,7 @@ function step(cluster: ClusterState): void {
   const proposals = proposeVoters(cluster).map((voters) => buildConfiguration(cluster, voters));
   cluster.configuration = proposals.find((one) => canCommit(cluster, one)) ?? cluster.configuration;
   cluster.isOpen = canCommit(cluster);
+  if (cluster.isOpen) leader.barrierTerm = cluster.term;
   for (const member of responsive) inform(cluster, member);
 }
 
@@ -152,7 +153,7 @@ function listPeers(cluster: ClusterState): PeerStatus[] {
       role: witnesses.includes(memberId) ? "witness" : voters.includes(memberId) ? "voter" : "learner",
       answeredMsAgo: member && 50,
       receiving: listFollowers(cluster).some(({ id }) => id === memberId),
-      canVote: member && canVote(member),
+      canVote: member && canVote(member) && !member.abstains,
       lagMs: member && getLagMs(member),
     };
   });
@@ -241,6 +242,7 @@ export const RAFT: Protocol = {
     listElectable(cluster).filter((one) => listFollowers(cluster).includes(one) && !one.isLagging),
   report: (cluster, member) => ({
     rebuildsInPlace: true,
+    lastTerms: { won: member.wonTerm, received: member.receivedTerm, barrier: member.barrierTerm },
     ...(member.id === cluster.leaderId ? reportLeader(cluster) : reportFollower(cluster, member)),
   }),
   assessSurvivor,
