@@ -5,6 +5,7 @@
  * is due.
  */
 import { canStartClone, startClone, getElectedLeaderInfo, NEEDS_CLONE } from "./cloning";
+import { withHarmless } from "./harmless";
 import { recoverOrClone } from "./powerLoss";
 import { containsGtidText, isExplainedByCrash, findLastBarrierTerm, unionGtidText } from "./logComparison";
 import {
@@ -90,7 +91,10 @@ function reconcileStoppedMysqld(state: RaftState, input: RaftStepInput): RaftSte
       ? startExclusiveMysqldAction(
           state,
           "rewinding",
-          startMysqldAction(state, { name: "rewind", electedSet: lastHeartbeat.electedSet }),
+          startMysqldAction(state, {
+            name: "rewind",
+            electedSet: withHarmless(state, lastHeartbeat.electedSet),
+          }),
         )
       : withoutActions(state); // Retried on the next heartbeat or election timeout.
   if (isVoter(state) && listVoters(state).length === 1) return startMysqldWithTail(state);
