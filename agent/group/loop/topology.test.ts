@@ -475,7 +475,7 @@ test("the members of a group learn each other's nodes for the EndpointSlices", a
 
 test("a relay log delays a recovery until it has failed, and is discarded only by that recovery", async () => {
   const members = await startHealthyGroup();
-  const survivor = members[1]!;
+  const survivor = all.get("shop-1")!;
   const { port, topology, commands } = survivor;
   const observe = port.observeGroup!;
   const fail = await new Promise<(errno: number) => void>((started) => {

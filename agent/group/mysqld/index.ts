@@ -1,7 +1,7 @@
 /** Implements GroupMysqldPort for a real mysqld. */
 import { rm } from "node:fs/promises";
 import { getErrorMessage } from "../../../utils/errorMessage";
-import { parseGtidSet, type GtidText } from "../../../api/mysql/gtid";
+import { filterGtidSet, formatGtidSet, parseGtidSet, type GtidText } from "../../../api/mysql/gtid";
 import { findHarmlessGtids } from "../../binlog/harmless";
 import { WriteProbe } from "../../member/health/writeProbe";
 import {
@@ -35,7 +35,6 @@ import { MysqldUsageSampler } from "../../member/usageSampler";
 import { ManagedMysqld } from "../../member/managedMysqld";
 import { updateReplicationLag, UNKNOWN_REPLICATION_LAG } from "../../member/lag";
 import { LagCauseDetector } from "../../member/lagCause";
-import { selectGtidsFromServer } from "../../raft/core/logComparison";
 import { cloneFromGroupMember } from "../../raft/mysqld/actions/clone";
 import { drainPrimary } from "../../raft/mysqld/actions/quiesce";
 import { stopRemoteChannelForSwitchover } from "../../raft/mysqld/actions/remoteCluster";
@@ -202,7 +201,7 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
       .session("observe")
       .query(APPLIER_ERRORS_QUERY, QUERY_TIMEOUT_MS)
       .catch(() => []);
-    const local = selectGtidsFromServer(executed, uuid);
+    const local = formatGtidSet(filterGtidSet(parseGtidSet(executed), (source) => source === uuid));
     const harmless = memberState === "out" ? await findHarmlessGtids(this.server, local) : "";
     return { applierError: findApplierError(errors, executed), harmless: harmless || undefined };
   }
