@@ -135,6 +135,8 @@ export class MysqldServer {
   certificateExpiresAt: number | undefined;
   source: MemberId | undefined;
   delayMs = 0;
+  /** The transactions that the member replays instead of being cloned, after a power loss or on a new volume. */
+  replayedGtids = "";
   cloneProgress: CloneProgress | undefined;
   /** The number of clones that were aborted for lack of progress since one last succeeded. */
   stalledClones = 0;

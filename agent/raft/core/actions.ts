@@ -39,8 +39,8 @@ export type MysqldActionEvent =
   | { readonly type: "opened"; readonly term: RaftTerm }
   /** The gate is closed and no commit is waiting. */
   | { readonly type: "quiesced"; readonly term: RaftTerm; readonly executed: GtidText }
-  /** The receiver is connected to the leader of `term`. An empty member has begun to replay `replayedGtids`. */
-  | { readonly type: "followed"; readonly term: RaftTerm; readonly replayedGtids?: GtidText }
+  /** The receiver is connected to the leader of `term`. */
+  | { readonly type: "followed"; readonly term: RaftTerm }
   /**
    * The member did not follow, because it has GTIDs outside the leader's electedSet that are not harmless.
    * mysqld is offline (I9).

@@ -57,8 +57,6 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
   private listener: ((event: RaftEvent) => void) | undefined;
   /** The term for which clients have connected ahead of a switchover. */
   private switchoverTerm: RaftTerm | undefined;
-  /** The transactions that the member replays instead of being cloned, after a power loss or on a new volume. */
-  private replayedGtids = "";
   private bufferedEvents: RaftEvent[] | undefined = [];
 
   constructor(options: ManagedMysqldOptions) {
@@ -197,7 +195,10 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
 
   private restartApplier(error: string): void {
     // The primary has got past the transaction, so a clone does too.
-    const isReplaying = !containsGtidText(this.observer.snapshot.executedGtids ?? "", this.replayedGtids);
+    const isReplaying = !containsGtidText(
+      this.observer.snapshot.executedGtids ?? "",
+      this.server.replayedGtids,
+    );
     if (isReplaying && this.observer.followedTerm !== undefined) {
       this.options.log("failed to replay the primary's history; cloning the data", { error });
       return this.emit({ type: "rebuild" });
@@ -256,7 +257,8 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
       this.observer.followedTerm = event.term;
       this.readers.onFollowed();
     }
-    this.trackReplay(event);
+    if (event.type === "dataRecovered") this.server.replayedGtids = event.leaderGtids;
+    if (event.type === "cloned") this.server.replayedGtids = "";
     if (event.type === "closedAhead") this.expectClients(event.term + 1);
     if (event.type === "opened") this.server.keepSessions("primary");
     if (event.type === "quiesced") this.updateDirtyPageFlushing();
@@ -265,12 +267,6 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
     this.emit(event);
     if (event.type === "opened") this.onOpened(event.term);
     if (event.type === "followed" || (event.type === "fenced" && !event.killed)) void this.scheduler.stop();
-  }
-
-  private trackReplay(event: RaftEvent): void {
-    if (event.type === "followed") this.replayedGtids = event.replayedGtids ?? this.replayedGtids;
-    if (event.type === "dataRecovered") this.replayedGtids = event.leaderGtids;
-    if (event.type === "cloned") this.replayedGtids = "";
   }
 
   private onOpened(term: RaftTerm): void {

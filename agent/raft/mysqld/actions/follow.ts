@@ -111,8 +111,8 @@ const restartReplication: MysqldActionHandler<"follow"> = async (context, action
   }
   if (Number(fence?.["ro"]) !== 1)
     throw new Error("cannot start replication: mysqld is still writable and must be fenced first");
-  const firstCopy = received === "" ? await planFirstCopy(server, action) : {};
-  if (firstCopy === "clone") return { type: "receiverLost", term, purged: true };
+  if (received === "" && (await shouldCloneInstead(server, action)))
+    return { type: "receiverLost", term, purged: true };
   context.throwIfSuperseded();
   const channel = { status: findDefaultChannel(status), hasBacklog: hasUnappliedTransactions(sets) };
   const ahead =
@@ -124,7 +124,7 @@ const restartReplication: MysqldActionHandler<"follow"> = async (context, action
   // The source first scans its log up to this member's position, and then sends what arrived in the meantime.
   if (ahead !== undefined) await awaitApplierCatchUp(context, ahead);
   await acceptReaders(context);
-  return { type: "followed", term, ...firstCopy };
+  return { type: "followed", term };
 };
 
 /** @returns false when the source has purged what this member needs */
@@ -207,17 +207,19 @@ async function rejectLateWriters({ server, throwIfSuperseded }: MysqldActionCont
  * A member that must acknowledge is not cloned, because its vote may be needed meanwhile. Nor is a delayed
  * replica, which would start with data that it should hold back, unless it is being rebuilt.
  */
-async function planFirstCopy(
-  { options, limits, delayMs }: MysqldServer,
+async function shouldCloneInstead(
+  server: MysqldServer,
   { leader, replaysAllHistory, neverReplays, acknowledge }: FollowAction,
-): Promise<"clone" | { readonly replayedGtids?: GtidText }> {
-  if (acknowledge) return {};
-  if (neverReplays === true) return "clone";
-  if (delayMs > 0) return {};
+): Promise<boolean> {
+  const { options, limits, delayMs } = server;
+  if (acknowledge) return false;
+  if (neverReplays === true) return true;
+  if (delayMs > 0) return false;
   // If the primary is unreachable, the receiver will report it.
   const { executed } = await queryPeerGtids(options, leader).catch(() => ({ executed: "" }));
   const isLong = countGtids(parseGtidSet(executed)) > limits.maxReplayTransactions;
-  return isLong && replaysAllHistory !== true ? "clone" : { replayedGtids: executed };
+  server.replayedGtids = executed; // If their replay fails, the member is cloned after all.
+  return isLong && replaysAllHistory !== true;
 }
 
 /**

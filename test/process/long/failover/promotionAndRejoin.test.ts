@@ -204,6 +204,7 @@ test("a wiped member is cloned and replicates with a new server UUID", async () 
   expect(await c.run(2, { name: "clone", donor: a.id, ...election }, 60_000)).toEqual({
     type: "cloned",
     term: 2,
+    donor: a.id,
     hasAllReceived: true,
   });
   expect(c.events.filter(({ type }) => type === "discarded")).toEqual([]);
