@@ -4,6 +4,7 @@ import { getInstanceName } from "../../api/kinds/names";
 import { agentSupportsScrypt } from "../../api/wire/earlierReleases";
 import { POD_PATHS } from "../../api/wire/paths";
 import { buildEncryptionOptions, getPeerHost, type AgentEnv } from "../runtime/env";
+import { readReplicationBlocker } from "../diagnostics/sessions/replicationBlocker";
 import type { IntentStore } from "../http/intent";
 import type { AgentLogger } from "../runtime/log";
 import type { PrimaryServicePort } from "../mysqld/options";
@@ -81,6 +82,7 @@ export async function buildMemberMysqlOptions(
     fetchPeerCorruption: async (member) => (await fetchPeerStatus(peers, getInstanceName(member))).corruption,
     getSuspectPages: () => intents.current()?.suspectPages,
     getBinlogLimit: () => intents.current()?.binlogLimit,
+    readReplicationBlocker,
     hostState: store,
     holdClients,
     primaryService,

@@ -6,6 +6,7 @@ import { SHARED_POLL_INTERVAL_MS } from "../runtime/pollTimer";
 import type { GtidText } from "../../api/mysql/gtid";
 import type { Corruption, SuspectPage } from "../../api/wire/corruption";
 import type { BinlogSizeLimit } from "../../api/wire/intent";
+import type { RootBlocker } from "../../api/wire/sessions";
 import type { MemberId } from "../topology/member";
 import type { HostBootRecord } from "../store/record";
 import type { MemberEncryptionConfig } from "../../lib/keyring/manager";
@@ -116,6 +117,13 @@ export interface ManagedMysqldOptions {
   readonly encryption?: MemberEncryptionConfig & { readonly binlog: boolean };
   /** See accountDigests.ts. Undefined if there are no other members. */
   peersSupportScrypt?(): Promise<boolean>;
+  /** Names the holder of a lock that replication is waiting for. `isOwn` recognises Porpoise's sessions. */
+  readonly readReplicationBlocker?: (
+    run: (
+      statements: readonly string[],
+    ) => Promise<readonly (readonly Readonly<Record<string, unknown>>[])[]>,
+    isOwn: (id: number, user: string) => boolean,
+  ) => Promise<RootBlocker | undefined>;
   /** Every UUID under which this cluster's members, past and present, have committed transactions. */
   readonly clusterUuids?: () => readonly string[];
   /**

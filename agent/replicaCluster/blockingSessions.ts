@@ -3,12 +3,10 @@
  * no site accepts writes (ADR 0103). This works outside the role manager's queue, whose statements can wait for
  * the same locks.
  */
-import type { RootBlocker, Session } from "../../api/wire/sessions";
+import type { RootBlocker } from "../../api/wire/sessions";
 import { PROMOTION_REQUEST_TTL_MS } from "../../api/wire/site";
 import { LINK_USERNAME } from "../../api/kinds/reservedNames";
 import { getErrorMessage } from "../../utils/errorMessage";
-import { describeRootBlocker } from "../diagnostics/sessions/blocker";
-import { readSessions } from "../diagnostics/sessions/list";
 import { closeMysqldToClients, readAgentUsernames } from "../mysqld/clients/gate";
 import { parseProcesslistRow } from "../mysqld/clients/processlist";
 import type { SqlRow } from "../mysqld/connections/session";
@@ -18,7 +16,7 @@ import { endClonesBlockingApplier } from "../mysqld/storage/blockingClones";
 const SESSION_NAME = "siteLocks";
 const QUERY_TIMEOUT_MS = 2_000;
 const INTERVAL_MS = { reporting: 3_000, disconnecting: 200 };
-const APPLIER_USER = "system user";
+export const APPLIER_USER = "system user";
 
 /** A wait for a row lock has no thread state of its own. Neither query needs the Performance Schema. */
 const WAIT_QUERIES = [
@@ -38,20 +36,6 @@ export const isReplicationWaiting = (
     .some(
       ({ id, state }) => WAITING_STATE.test(state) || rowLockWaits.some((row) => Number(row["id"]) === id),
     );
-
-/** Returns undefined if the applier's threads only wait for each other. @param sessions in tree order */
-export function findReplicationBlocker(sessions: readonly Session[]): RootBlocker | undefined {
-  const waits: { readonly root: Session; readonly waiter: Session }[] = [];
-  let root: Session | undefined;
-  for (const session of sessions) {
-    if (session.depth === 0) root = session;
-    else if (root && session.isProtected) waits.push({ root, waiter: session });
-  }
-  // MySQL names no holder for a table flush, or without the Performance Schema.
-  if (waits.length === 0) return { waiting: 1, description: "a lock whose holder is unknown" };
-  const found = waits.find((wait) => wait.root.user !== APPLIER_USER);
-  return found && describeRootBlocker(found.root, found.waiter, waits.length);
-}
 
 /** One instance lasts for one leadership term. */
 export class BlockingSessionMonitor {
@@ -134,7 +118,7 @@ export class BlockingSessionMonitor {
       await endClonesBlockingApplier((sql) => session.query(sql, QUERY_TIMEOUT_MS), server.options);
     }
     const isOwn = (_: number, user: string): boolean => user === LINK_USERNAME || agentUsers.includes(user);
-    const found = isBlocked ? findReplicationBlocker((await readSessions(run, isOwn)).sessions) : undefined;
+    const found = isBlocked ? await server.options.readReplicationBlocker?.(run, isOwn) : undefined;
     // A wait that has ended in the meantime would look like one for an unknown holder.
     this.blocker = found && isReplicationWaiting(await run(WAIT_QUERIES), agentUsers) ? found : undefined;
   }
