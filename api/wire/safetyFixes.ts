@@ -15,6 +15,7 @@ const SAFETY_FIXES = [
     level: 2,
     risk: "an external semi-synchronous replica that uses the members' replication account is never disconnected",
   },
+  { level: 3, risk: "a failover while replicas have stopped appliers can discard the only intact copy" },
 ] as const;
 
 export const AGENT_SAFETY_LEVEL = Math.max(...SAFETY_FIXES.map(({ level }) => level));
