@@ -3,6 +3,7 @@ import {
   containsGtidSet,
   filterGtidSet,
   formatGtidSet,
+  listFirstGtids,
   parseGtidSet,
   subtractGtidSet,
   unionGtidSets,
@@ -18,6 +19,9 @@ export function computeReceivedGtids({ retrieved, executed }: ReplicaGtidSets): 
 export function hasUnappliedTransactions({ retrieved, executed }: ReplicaGtidSets): boolean {
   return !containsGtidSet(parseGtidSet(executed), parseGtidSet(retrieved));
 }
+
+export const selectFirstOfEachSource = (gtids: GtidText): GtidText =>
+  [...parseGtidSet(gtids)].flatMap((source) => listFirstGtids(new Map([source]), 1)).join(",");
 
 /**
  * In `gtid_owned`, each number is followed by "#" and a thread id, and then by the next UUID without a comma.

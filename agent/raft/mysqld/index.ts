@@ -203,10 +203,10 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
       this.options.log("failed to replay the primary's history; cloning the data", { error });
       return this.emit({ type: "rebuild" });
     }
-    this.options.log("the replication applier stopped with an error; restarting it", { error });
     this.runner.runInReceiverLane("failed to restart the replication applier", async (session) => {
       // If an action has started in the meantime, it decides what should run.
       if (!this.runner.names.every(isReadAction) || this.server.requiredAcks >= 0) return;
+      this.options.log("the replication applier stopped with an error; restarting it", { error });
       // Account changes keep failing until a restart has repaired the grant tables.
       if (await needsAccountRepair(this.server, session)) await this.server.kill();
       else await session.query(START_APPLIER_SQL);

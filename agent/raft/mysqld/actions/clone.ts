@@ -30,7 +30,7 @@ import { interruptBackupClone } from "../interruptBackup";
 import { queryPeerGtids } from "../peerMysqld";
 import type { MysqldServer } from "../../../mysqld/server";
 import { getMysqlErrorNumber, type SqlRow, type MysqlSession } from "../../../mysqld/connections/session";
-import { findErrantGtids, computeReceivedGtids } from "../gtidSets";
+import { findErrantGtids, computeReceivedGtids, selectFirstOfEachSource } from "../gtidSets";
 import { readPrimaryGtids } from "./remoteCluster";
 import { getReplicationAccount } from "../../../mysqld/sql";
 import type { MysqldActionHandler, MysqldActionContext } from "./context";
@@ -51,11 +51,16 @@ export const cloneFromDonor: MysqldActionHandler<"clone"> = async (context, acti
   const { server, term } = context;
   const end = await server.withoutExitReports(async (): Promise<MysqldActionEvent> => {
     const completed = await includeRemoteClusterGtids(server, action);
-    const { isDataIntact, sharedGtids, abortReason } = await prepare(context, completed);
+    const { isDataIntact, sharedGtids, nextGtids = "", abortReason } = await prepare(context, completed);
     if (abortReason !== undefined) return { type: "cloneAborted", term, reason: abortReason };
     let source: CloneSource;
     try {
-      source = await selectDonor(server, action, findLastBarrierTerm(sharedGtids, action.clusterId));
+      source = await selectDonor(
+        server,
+        action,
+        findLastBarrierTerm(sharedGtids, action.clusterId),
+        nextGtids,
+      );
       const role = source.donor === action.leader ? "primary" : "replica";
       await runClone(server, source, action.urgent === true ? "nobody" : role);
     } catch (error) {
@@ -89,6 +94,8 @@ interface ClonePreparation {
   readonly isDataIntact: boolean;
   /** The GTIDs that this member received and that the primary also has. */
   readonly sharedGtids: GtidText;
+  /** Those of them that the applier would execute next, which include any that it failed on. */
+  readonly nextGtids?: GtidText;
   /** Why the clone must not replace the data. */
   readonly abortReason?: string;
 }
@@ -114,7 +121,8 @@ async function prepare(context: MysqldActionContext, action: CloneAction): Promi
   if (action.onlyIfSaved === true && saveProblem !== undefined)
     return { isDataIntact, sharedGtids, abortReason: saveProblem };
   await session.query("SET GLOBAL super_read_only=OFF"); // CLONE is a write; offline_mode keeps clients out.
-  return { isDataIntact: (await rollBackPrepared(session)) === 0 && isDataIntact, sharedGtids };
+  const nextGtids = selectFirstOfEachSource(subtractGtidText(sharedGtids, sets.executed));
+  return { isDataIntact: (await rollBackPrepared(session)) === 0 && isDataIntact, sharedGtids, nextGtids };
 }
 
 /** No suitable donor was found, so CLONE was not started. */
@@ -138,8 +146,14 @@ function listDonors({ options }: MysqldServer, { donor, leader }: CloneAction): 
  * an empty volume by now, and cloning it would destroy one of the few copies of the data. @throws
  * NoDonorError
  * @param last the donor must have a transaction from this term or a later one
+ * @param nextGtids a replica must have executed these, or its clone could stop at the same transaction
  */
-async function selectDonor(server: MysqldServer, action: CloneAction, last: RaftTerm): Promise<CloneSource> {
+async function selectDonor(
+  server: MysqldServer,
+  action: CloneAction,
+  last: RaftTerm,
+  nextGtids: GtidText,
+): Promise<CloneSource> {
   const { leader, clusterId, avoidsLeader } = action;
   const rejections: string[] = [];
   for (const member of listDonors(server, action)) {
@@ -150,6 +164,8 @@ async function selectDonor(server: MysqldServer, action: CloneAction, last: Raft
       const { executed, version, password, isOffline } = await queryPeerGtids(server.options, member);
       // It may have lost power since it was chosen, and its data may not be verified yet.
       if (isOffline && member !== leader) throw new Error("it is no longer serving as a replica");
+      if (member !== leader && !containsGtidText(executed, nextGtids))
+        throw new Error("it has not applied this member's next transaction either");
       // MySQL clones only within a series, and during an upgrade or its rollback the members differ.
       const { own } = await server.session("clone").row("SELECT @@version own");
       if (compareSeries(version, String(own)) !== 0)

@@ -158,3 +158,19 @@ test("a replica whose GTID history was reset is cloned", async () => {
     await waitUntil("the clone", async () => (await listEvents(cluster, /^Cloned/)).length === 1);
   });
 });
+
+test("a rebuild does not clone a lagging replica that has yet to reach the same error", async () => {
+  const cluster = await startCluster();
+  const {
+    primary,
+    replicas: [first, second],
+  } = await waitForRoles(cluster);
+  const reader = await second.connectAsAgent();
+  await reader.query("LOCK TABLES app.ids READ");
+  await stopAppliers(primary, [first]);
+  await rebuildInPlace(first);
+  reader.destroy();
+  expect(await listEvents(cluster, /^Cloned/)).toEqual([
+    `Cloned: ${first.name} was cloned from ${primary.name}`,
+  ]);
+});
