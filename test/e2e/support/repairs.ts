@@ -26,12 +26,14 @@ const BASE_SPEC = {
   },
 };
 const MAX_COMMANDS = 5;
+/** A statement that hangs on a corrupt page delays the shutdown with which a rebuild begins. */
+const COMMAND_TIMEOUT_MS = 2 * HEALTHY_TIMEOUT_MS;
 
 let plugin: Promise<PluginCommandRunner> | undefined;
 
 /** Runs `kubectl porpoise`, expects it to succeed, and returns its output. */
 async function runPlugin(args: readonly string[]): Promise<string> {
-  plugin ??= createPluginCommandRunner(getKubectlTarget(), HEALTHY_TIMEOUT_MS);
+  plugin ??= createPluginCommandRunner(getKubectlTarget(), COMMAND_TIMEOUT_MS);
   const { code, out, err } = await (await plugin)(...args);
   expect(code, `kubectl porpoise ${args.join(" ")}\n${out}${err}`).toBe(0);
   return out;
