@@ -1,7 +1,8 @@
 /** Puts real members into the states of the repair model (test/models/cluster/repairs). */
 import { onTestFinished } from "vitest";
 import { resourceNames } from "../../../api/kinds/names";
-import { fillVolume, partitionPod, resolvePodPathOnHost } from "../../../sandbox/faults";
+import type { MemberStatus } from "../../../api/wire/memberStatus";
+import { fillVolume, killPodProcess, partitionPod, resolvePodPathOnHost } from "../../../sandbox/faults";
 import { connectWithCredentials, readApplicationCredentials } from "../../kit/clients/access";
 import { WRITE_LOAD_TABLE } from "../../kit/clients/member";
 import { readClusterCondition } from "../../kit/cluster/read";
@@ -46,7 +47,15 @@ async function corrupt(instance: string): Promise<void> {
   await porpoise("unfence", instance);
   // The scan hangs, or crashes mysqld.
   void (await connectTo(instance)).query(scan).catch(() => undefined);
-  await waitForMember(instance, "to find the damaged page", ({ corruption }) => corruption);
+  const isMarked = ({ corruption, mysqld }: MemberStatus) => corruption && mysqld === "running";
+  const { pid } = await waitForMember(instance, "to find the damaged page", isMarked);
+  // A hanging scan would delay the next shutdown by more than a minute. The mark survives the restart.
+  await killPodProcess(getNamespacedPodName(instance, WARD), "mysqld");
+  await waitForMember(
+    instance,
+    "to restart",
+    (member) => isMarked(member) && member.pid?.mysqld !== pid?.mysqld && member.leader,
+  );
 }
 
 /** Each function returns once the fault has taken effect. The first four need a writable primary. */

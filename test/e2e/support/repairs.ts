@@ -26,7 +26,7 @@ const BASE_SPEC = {
   },
 };
 const MAX_COMMANDS = 5;
-/** A statement that hangs on a corrupt page delays the shutdown with which a rebuild begins. */
+/** A rebuild waits for a shutdown, a start and a clone. */
 const COMMAND_TIMEOUT_MS = 2 * HEALTHY_TIMEOUT_MS;
 
 let plugin: Promise<PluginCommandRunner> | undefined;
