@@ -3159,6 +3159,8 @@ spec:
                           canTakeOver: { type: boolean, description: "Whether the member is fit to be the primary." }
                           canDonate: { type: boolean, description: "Whether the member is fit to be the donor of a clone." }
                           elected: { type: boolean, description: "True for the elected primary, even if it does not accept writes yet." }
+                          outsideQuorum: { type: boolean, description: "True for a voter that has not joined, does not respond to the primary, or has a missing or terminating pod." }
+                          joiningSince: { type: string, format: date-time, description: "Time since which the member has been Starting or Detached under an elected primary." }
                           rebuildsInPlace: { type: boolean, description: "True if the member can be cloned onto its current volume." }
                           uniqueCommits:
                             type: string

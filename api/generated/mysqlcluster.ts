@@ -1458,6 +1458,10 @@ export interface MySQLClusterStatusMembersItemAssessment {
   readonly canDonate: boolean;
   /** True for the elected primary, even if it does not accept writes yet. */
   readonly elected?: boolean;
+  /** True for a voter that has not joined, does not respond to the primary, or has a missing or terminating pod. */
+  readonly outsideQuorum?: boolean;
+  /** Time since which the member has been Starting or Detached under an elected primary. */
+  readonly joiningSince?: string;
   /** True if the member can be cloned onto its current volume. */
   readonly rebuildsInPlace?: boolean;
   /** Why the member may hold commits that no other member has. Kept until it rejoins or is rebuilt with acceptLoss. */

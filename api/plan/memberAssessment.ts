@@ -34,6 +34,7 @@ export interface ReportedMember {
   readonly name: string;
   readonly kind: MemberKind;
   readonly volumeDeleted?: boolean;
+  readonly pod?: { readonly terminating: boolean };
   /** Absent if the agent did not respond. */
   readonly member?: MemberStatus;
 }
@@ -83,7 +84,7 @@ export const isRecovering = ({ state }: MemberFinding): boolean =>
 export const needsRepair = (finding: MemberFinding): boolean =>
   finding.state !== "Healthy" && !isRecovering(finding);
 
-export const hasFullVolume = ({ disk }: MemberStatus): boolean =>
+export const hasFullVolume = ({ disk }: Pick<MemberStatus, "disk">): boolean =>
   disk !== undefined && disk.freeBytes < MIN_FREE_BYTES;
 
 /** Judges a member by its own report alone. */
@@ -163,6 +164,7 @@ export function assessMembers(
       volumeDeleted,
       ...finding,
       ...listAbilities(instance, finding, view),
+      ...(isOutsideQuorum(instance, view) && { outsideQuorum: true }),
       ...(leader?.name === name && { elected: true }),
       ...(member?.rebuildsInPlace && member.mysqld === "running" && { rebuildsInPlace: true }),
       ...(uniqueCommits && { uniqueCommits }),
@@ -206,9 +208,16 @@ function assessState(member: MemberStatus | undefined, { peer, isSilent }: Leade
   if (isSilent) return { state: "Detached", problem: "is not responding to the primary" };
   if (peer?.role !== "learner" && peer?.canVote === false)
     return { state: "Detached", problem: "cannot vote at the moment" };
-  return peer?.role === "voter" && !peer.receiving
+  return isDisconnected(member, peer)
     ? { state: "Detached", problem: "is not replicating from the primary" }
     : own;
+}
+
+/** `receiving` stays true while a receiver reconnects. Agents report its error only in their phase. */
+function isDisconnected({ ready, phase }: MemberStatus, peer: PeerStatus | undefined): boolean {
+  if (peer?.role !== "voter" && peer?.role !== "learner") return false;
+  if (ready) return peer.role === "voter" && !peer.receiving;
+  return !peer.receiving || phase.includes("failed and is being retried");
 }
 
 function listAbilities(
@@ -239,6 +248,10 @@ const isAsReadyAsPossible = (member: MemberStatus | undefined, leader: MemberSta
 
 const isCountedByLeader = ({ isVoter, isSilent }: LeaderView): boolean => isVoter && !isSilent;
 
+/** The leader's count is slightly stale, so it still includes a pod that has just been deleted. */
+const isOutsideQuorum = ({ kind, pod }: ReportedMember, view: LeaderView): boolean =>
+  kind !== "learner" && (pod?.terminating !== false || !isCountedByLeader(view));
+
 const isReceivingVoter = (kind: MemberKind, { peer }: LeaderView): boolean =>
   kind === "voter" && peer?.receiving !== false;
 
@@ -262,7 +275,7 @@ export function canServeWithout(cluster: AssessedCluster, names: readonly string
   const voters = cluster.members.filter(({ kind }) => kind !== "learner");
   const leaving = voters.filter(({ name }) => names.includes(name));
   if (leaving.length === 0) return true;
-  const others = voters.filter((one) => !leaving.includes(one));
+  const others = voters.filter((one) => !leaving.includes(one) && !one.outsideQuorum);
   const needed = computeElectionQuorum(cluster.quorum.voters);
   const lostVotes = leaving.filter(({ canVote }) => canVote).length;
   // An agent whose mysqld is down still renews the primary's lease.

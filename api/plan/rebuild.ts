@@ -151,8 +151,10 @@ function findEarlierRepair(
   canForce: boolean,
 ): RebuildObstacle | undefined {
   const absent = members.filter(
-    ({ name, kind, canVote, canAcknowledge }) =>
-      name !== target.name && kind !== "learner" && !(canVote && (kind === "witness" || canAcknowledge)),
+    ({ name, kind, canVote, canAcknowledge, outsideQuorum }) =>
+      name !== target.name &&
+      kind !== "learner" &&
+      !(canVote && !outsideQuorum && (kind === "witness" || canAcknowledge)),
   );
   if (absent.length === 0) return undefined;
   const problem = isOpen ? NEEDED : "could not rejoin until the primary accepts writes";

@@ -14,6 +14,9 @@ import {
   type InferMessage,
 } from "./schema";
 
+/** Writers must wait for the target's applier, so a replica with more lag is chosen only if there is no other. */
+export const MAX_SWITCHOVER_LAG_MS = 2_000;
+
 const MAX_REASON_LENGTH = 200;
 
 export const SWITCHOVER_REQUEST_SCHEMA = objectSchema({

@@ -382,7 +382,7 @@ function findBlocker(situation: OperationSituation, instance: ObservedInstance):
 
 function describeQuorumWait(situation: OperationSituation, instance: ObservedInstance): string | undefined {
   const decision = decideMethod(situation, instance.name);
-  if (decision.verdict === "wipe" && situation.members.canTolerateLossOf(instance)) return undefined;
+  if (decision.verdict === "wipe") return undefined;
   const remedy = "remedy" in decision ? `. ${decision.remedy.replace(/\.$/, "")}` : "";
   return `enough healthy voters to keep quorum without ${instance.name}${remedy}`;
 }

@@ -56,7 +56,11 @@ export async function reconcileOperations(
   const first = selectActiveOperation(due, context);
   const { metadata } = context.cluster;
   for (const operation of waiting) {
-    if (operation === first || isOperationRunning(operation)) continue;
+    if (operation === first) continue;
+    if (isOperationRunning(operation)) {
+      await reportPause(store, operation, first);
+      continue;
+    }
     const waitsFor = findAwaitedWindow(operation) ?? `MySQLOperation ${first?.metadata.name} to finish`;
     await queueOperation(store, await setRecordOwner(store, operation, metadata), waitsFor);
   }
@@ -97,6 +101,24 @@ const selectDisruptions = ({
   ...(isSwitchingOver && { isSwitchingOver }),
   ...(pendingDisruption !== undefined && { pendingDisruption }),
 });
+
+/** A cancellation may undo steps, such as a version change, which must not happen during another operation. */
+async function reportPause(
+  store: OperationStore,
+  operation: DefaultedOperation,
+  active: DefaultedOperation | undefined,
+): Promise<void> {
+  const { spec, status = {} } = operation;
+  const cancellation = spec.cancel
+    ? ". The cancellation takes effect afterwards, because it may have to undo steps"
+    : "";
+  const waitsFor = `MySQLOperation ${active?.metadata.name} to finish${cancellation}`;
+  await writeRecordStatus(
+    store,
+    operation,
+    updateOperationSteps(status, status.steps ?? [], { now: store.now, waitsFor }),
+  );
+}
 
 async function queueOperation(
   store: OperationStore,

@@ -76,6 +76,10 @@ test("a repair overtakes a restart that waits for it, but not another repair", a
     "Running",
     "Queued",
   ]);
+  expect(harness.getProgressMessage("restart")).toBe("Waiting for MySQLOperation first to finish.");
+  harness.cancel("restart");
+  await harness.reconcile();
+  expect(harness.getProgressMessage("restart")).toContain("The cancellation takes effect afterwards");
 });
 
 test("unfence overtakes a restart that waits for the fenced instance", async () => {

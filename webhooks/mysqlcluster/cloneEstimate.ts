@@ -15,7 +15,9 @@ export function describeNewMemberClones(
   { after, status }: ClusterSpecAndStatus,
 ): ValidationProblem[] {
   const cloneCount = adds.flatMap(({ members }) => members).filter(({ kind }) => kind !== "witness").length;
-  const hasReplica = status?.members?.some(({ role, ready }) => role === "replica" && ready) ?? false;
+  const hasReplica = status?.members?.some(
+    ({ role, ready, assessment }) => role === "replica" && (assessment?.canDonate ?? ready),
+  );
   const text = formatCloneEstimate({
     cloneCount,
     volumeSize: after.storage.size,

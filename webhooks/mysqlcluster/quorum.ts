@@ -6,6 +6,7 @@ import {
   type MySQLClusterStatus,
 } from "../../api/kinds/mysqlcluster";
 import { rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
+import { needsRepair, readMemberAssessments, type AssessedMember } from "../../api/plan/memberAssessment";
 import { computeElectionQuorum } from "../../api/plan/quorum";
 import { hasWaiver } from "../../api/kinds/waivers";
 import type { ClusterAdmissionChange } from "./rule";
@@ -24,10 +25,10 @@ export function validateScaleInQuorum({ next, previous }: ClusterAdmissionChange
   const joined = status.quorum.alive === 0 ? before.slice(0, status.quorum.voters) : before;
   if (joined.every((member) => remaining.includes(member))) return [];
   const field = { path: findChangedPath(previous, next), changeText: `${before.length} -> ${after.length}` };
-  const unreachable = listUnreachableVoters(before, status);
+  const unfit = listUnfitVoters({ ...previous, status });
   return [
-    ...requireSpareVoter(status.quorum, unreachable, field),
-    ...requireRemainingQuorum(remaining, unreachable, { ...field, voterCount: after.length }),
+    ...requireSpareVoter(status.quorum, unfit, field),
+    ...requireRemainingQuorum(remaining, unfit, { ...field, voterCount: after.length }),
   ].slice(0, 1);
 }
 
@@ -38,11 +39,11 @@ interface ChangedField {
 
 function requireSpareVoter(
   { alive = 0, needed = 0, voters = 0 }: NonNullable<MySQLClusterStatus["quorum"]>,
-  unreachable: readonly DeclaredMember[],
+  unfit: readonly AssessedMember[],
   { path, changeText }: ChangedField,
 ): ValidationProblem[] {
   if (alive >= voters || alive > needed) return [];
-  const remedy = unreachable.length > 0 ? suggestRepair(unreachable) : "Wait until all voters are reachable.";
+  const remedy = unfit.length > 0 ? suggestRepair(unfit) : "Wait until all voters are reachable.";
   return [
     rejectField(path, `${alive} of ${voters} voters are reachable, and the quorum needs all of them`, {
       got: changeText,
@@ -53,25 +54,22 @@ function requireSpareVoter(
 
 function requireRemainingQuorum(
   remaining: readonly DeclaredMember[],
-  unreachable: readonly DeclaredMember[],
+  unfit: readonly AssessedMember[],
   { path, changeText, voterCount }: ChangedField & { readonly voterCount: number },
 ): ValidationProblem[] {
-  const unhealthy = remaining.filter((member) => unreachable.includes(member));
+  const unhealthy = unfit.filter(({ name }) => remaining.some((one) => one.name === name));
   if (unhealthy.length === 0 || remaining.length - unhealthy.length >= computeElectionQuorum(voterCount))
     return [];
-  const problem = `the remaining voters would have no quorum, because ${joinNames(unhealthy)} ${unhealthy.length === 1 ? "is" : "are"} unreachable`;
+  const state = unhealthy.every((one) => one.state === "Unreachable") ? "unreachable" : "unhealthy";
+  const problem = `the remaining voters would have no quorum, because ${joinNames(unhealthy)} ${unhealthy.length === 1 ? "is" : "are"} ${state}`;
   return [rejectField(path, problem, { got: changeText, remedy: suggestRepair(unhealthy) })];
 }
 
-function listUnreachableVoters(
-  voters: readonly DeclaredMember[],
-  { members = [] }: MySQLClusterStatus,
-): readonly DeclaredMember[] {
-  const unreachable = members
-    .filter(({ role, ready }) => role === "unknown" && !ready)
-    .map(({ name }) => name);
-  return voters.filter(({ name }) => unreachable.includes(name));
-}
+/** A member that the status does not list yet is not judged. */
+const listUnfitVoters = (cluster: MySQLCluster): readonly AssessedMember[] =>
+  readMemberAssessments(cluster)
+    .filter(({ name }) => cluster.status?.members?.some((one) => one.name === name))
+    .filter((one) => one.kind !== "learner" && (needsRepair(one) || one.state === "Empty"));
 
 /** Returns the path of the field that removes the voters. */
 function findChangedPath(previous: MySQLCluster, next: MySQLCluster): FieldPath {
@@ -80,6 +78,6 @@ function findChangedPath(previous: MySQLCluster, next: MySQLCluster): FieldPath 
   return ["spec", before.witness !== undefined && after.witness === undefined ? "witness" : "skipOrdinals"];
 }
 
-const suggestRepair = (unhealthy: readonly DeclaredMember[]): string =>
+const suggestRepair = (unhealthy: readonly AssessedMember[]): string =>
   `Repair ${joinNames(unhealthy)} first.`;
-const joinNames = (list: readonly DeclaredMember[]): string => list.map(({ name }) => name).join(", ");
+const joinNames = (list: readonly AssessedMember[]): string => list.map(({ name }) => name).join(", ");

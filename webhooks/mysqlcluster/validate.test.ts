@@ -282,6 +282,22 @@ const rows: ValidationCase[] = [
     ],
   },
   {
+    name: "rejects scaling in to a single diverged instance",
+    previous: buildShopCluster(
+      {},
+      {
+        status: {
+          quorum: { voters: 3, needed: 2, alive: 3 },
+          members: [{ name: "shop-0", role: "replica", ready: false, errant: "u:1" }],
+        },
+      },
+    ),
+    next: buildShopCluster({ instances: 1 }),
+    expectedMessages: [
+      "spec.instances: the remaining voters would have no quorum, because shop-0 is unhealthy; got 3 -> 1. Repair shop-0 first.",
+    ],
+  },
+  {
     name: "rejects removing a witness that the quorum needs",
     previous: withUnreachableMembers({ instances: 2, witness: {} }, "shop-1"),
     next: buildShopCluster({ instances: 2 }),

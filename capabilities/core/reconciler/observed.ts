@@ -260,6 +260,8 @@ export interface VolumeState {
   readonly shrinks?: true;
   /** The volume is a directory on the node's disk, so a larger claim adds no space. */
   readonly isNodeDirectory?: true;
+  /** The StorageClass forbids expansion. Known only while a volume is full or an expansion is due. */
+  readonly hasFixedSize?: true;
 }
 
 export interface ScaleInProgress {

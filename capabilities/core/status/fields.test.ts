@@ -62,6 +62,7 @@ test("populates exactly the status fields that the CRD describes", () => {
       instance("shop-0", { ...own, role: "primary", quorum, lastFailover, site, lossy: true }),
       instance("shop-1", { ...own, discarded, rebuildsInPlace: true }),
       instance("shop-2"),
+      { ...instance("shop-3", { mysqld: "starting" }), pod: undefined },
     ],
     operation: { name: "repair", rebuilding: ["shop-2"] },
     secretProblems: { sourceMismatch: "shop-root is not the writer's" },

@@ -8,9 +8,17 @@ import { readFencedInstances } from "../../../api/kinds/fences";
 import { resourceNames } from "../../../api/kinds/names";
 import { formatQuantity, parseQuantity } from "../../../api/kinds/quantity";
 import { listExtraVolumes } from "../../../api/plan/extraVolumes";
-import { hasFullVolume, needsRebuild, type AssessedMember } from "../../../api/plan/memberAssessment";
+import {
+  hasFullVolume,
+  isRecovering,
+  needsRebuild,
+  type AssessedMember,
+} from "../../../api/plan/memberAssessment";
 import { decideRebuild, describeRebuildLoss, sortForRebuild } from "../../../api/plan/rebuild";
 import { canSurvive, dropUnappliedTransactions } from "../../../api/plan/recovery";
+import { MAX_SWITCHOVER_LAG_MS } from "../../../api/wire/transfer";
+import { findStorageField } from "../cluster/volumes/volumeProvisioning";
+import type { VolumeState } from "../reconciler/observed";
 import type { ObservedInstance } from "../cluster/instance";
 import { isStopRequested, resolveClusterForMember } from "../cluster/cluster";
 import {
@@ -26,8 +34,8 @@ type NextStep = ClusterStatus["nextStep"];
 export const PRESUMED_LOST_AFTER_MS = 300_000;
 /** An ordinary election is over by then. */
 const ELECTION_GRACE_MS = 30_000;
-/** The agents refuse to switch over to a replica with more lag. */
-const MAX_SWITCHOVER_LAG_MS = 2_000;
+/** A clone that needs more of a volume would soon fill it again. */
+const MAX_CLONE_SHARE = 0.9;
 /** The limits in the CRD schema. */
 const MAX_STEP_LENGTH = 2_048;
 const MAX_CONDITION_LENGTH = 4_000;
@@ -40,11 +48,14 @@ export function chooseNextStep(
   if (!initialised || isStopRequested(cluster) || observed.inPlaceRestore?.isSwapping) return undefined;
   const isElected = members.assessments.some(({ elected }) => elected);
   // A fence is deliberate, so it is lifted first only if the cluster is down.
-  const step = members.leader
-    ? (adviseLargerVolumes(facts) ?? adviseSwitchover(facts) ?? adviseRebuild(facts) ?? adviseUnfence(facts))
-    : (adviseUnfence(facts) ??
-      adviseLargerVolumes(facts) ??
-      (isElected ? adviseRebuild(facts) : adviseFailover(facts, conditions)));
+  const advisers = members.leader
+    ? [adviseLargerVolumes, adviseSwitchover, adviseRebuild, adviseRestart, adviseUnfence]
+    : [
+        adviseUnfence,
+        adviseLargerVolumes,
+        ...(isElected ? [adviseRebuild, adviseRestart] : [adviseFailover]),
+      ];
+  const step = advisers.reduce<NextStep>((found, advise) => found ?? advise(facts, conditions), undefined);
   return step && { ...step, message: step.message.slice(0, MAX_STEP_LENGTH) };
 }
 
@@ -86,27 +97,57 @@ function adviseUnfence(facts: ClusterStatusContext): NextStep {
 const isUrgent = ({ kind }: Pick<AssessedMember, "kind">, { members }: ClusterStatusContext): boolean =>
   kind !== "learner" || members.leader !== undefined;
 
-/** StorageHealthy has the remedy for volumes that `spec.storage` cannot expand. */
+const findDataVolume = (name: string, { observed }: ClusterStatusContext): Partial<VolumeState> =>
+  observed.volumes?.find((one) => one.instance === name && one.extraVolumeName === undefined) ?? {};
+
+/** No command frees space on a node's disk, so StorageHealthy names the node instead. */
 function adviseLargerVolumes(facts: ClusterStatusContext): NextStep {
-  const { cluster, members, observed } = facts;
-  const { size, autoGrow } = cluster.spec.storage;
+  const { cluster, members } = facts;
   const full = members.all.find(
     ({ kind, member }) => kind !== "witness" && isUrgent({ kind }, facts) && member && hasFullVolume(member),
   );
   if (!full || usesEphemeralStorage(cluster.spec)) return undefined;
-  if (resolveClusterForMember(cluster, full).spec.storage.size !== size) return undefined;
-  const {
-    capacityBytes = 0,
-    waitsFor,
-    isNodeDirectory,
-    isAtMax,
-  } = observed.volumes?.find((one) => one.instance === full.name && one.extraVolumeName === undefined) ?? {};
-  if (waitsFor !== undefined || isNodeDirectory || (autoGrow && !isAtMax)) return undefined;
-  const doubled = formatQuantity(2 * Math.max(capacityBytes, parseQuantity(autoGrow?.max ?? size)));
+  const { waitsFor, isNodeDirectory, isAtMax, hasFixedSize, storageClass } = findDataVolume(full.name, facts);
+  if (isNodeDirectory || canReplaceFullVolume(full.name, facts)) return undefined;
+  if (hasFixedSize)
+    return {
+      message: `The volume of ${full.name} is full, and its StorageClass forbids expansion. Allow expansion if the storage driver supports it.`,
+      command: `kubectl patch storageclass ${storageClass} -p '{"allowVolumeExpansion":true}'`,
+    };
+  if (waitsFor !== undefined || (cluster.spec.storage.autoGrow && !isAtMax)) return undefined;
   return {
     message: `Expand the volumes, because the volume of ${full.name} is full.`,
-    command: formatPatch(facts, { storage: autoGrow ? { autoGrow: { max: doubled } } : { size: doubled } }),
+    command: formatExpansion(full, facts),
   };
+}
+
+function formatExpansion(full: ObservedInstance, facts: ClusterStatusContext): string {
+  const { cluster } = facts;
+  const { size, autoGrow } = resolveClusterForMember(cluster, full).spec.storage;
+  const { capacityBytes = 0 } = findDataVolume(full.name, facts);
+  const value = formatQuantity(2 * Math.max(capacityBytes, parseQuantity(autoGrow?.max ?? size)));
+  if (autoGrow) return formatPatch(facts, { storage: { autoGrow: { max: value } } });
+  const field = findStorageField(cluster, full, "size");
+  if (field === "spec.storage") return formatPatch(facts, { storage: { size: value } });
+  // A merge patch would replace the whole list.
+  const patch = [{ op: "replace", path: `/${field.replaceAll(/\W+/g, "/")}/size`, value }];
+  return formatCommand(
+    facts,
+    `patch mysql ${cluster.metadata.name}`,
+    `--type=json -p '${JSON.stringify(patch)}'`,
+  );
+}
+
+/** A volume that cannot be expanded is replaced instead, provided that the primary's data would fit. */
+function canReplaceFullVolume(name: string, facts: ClusterStatusContext): boolean {
+  const { leader, getAssessment, assessed } = facts.members;
+  const { isNodeDirectory, hasFixedSize, capacityBytes = 0 } = findDataVolume(name, facts);
+  const target = getAssessment(name);
+  if (target?.state !== "Full" || !leader?.disk || hasFullVolume(leader)) return false;
+  const fits = leader.disk.totalBytes - leader.disk.freeBytes < MAX_CLONE_SHARE * capacityBytes;
+  return (
+    (isNodeDirectory ?? (hasFixedSize === true && fits)) && decideRebuild(assessed, target).verdict === "wipe"
+  );
 }
 
 function adviseSwitchover(facts: ClusterStatusContext): NextStep {
@@ -133,7 +174,10 @@ function adviseRebuild(facts: ClusterStatusContext): NextStep {
     observed.operation?.rebuilding?.includes(name) === true;
   // A clone of a corrupt primary would be corrupt too.
   const targets = all.filter(
-    (one) => !one.elected && (hasDonor || one.kind === "witness") && isBeyondRepair(one, facts),
+    (one) =>
+      !one.elected &&
+      (hasDonor || one.kind === "witness") &&
+      (isBeyondRepair(one, facts) || canReplaceFullVolume(one.name, facts) || isBeyondRestart(one, facts)),
   );
   for (const target of sortForRebuild(targets)) {
     const step = adviseRebuildOf(target, facts);
@@ -145,6 +189,42 @@ function adviseRebuild(facts: ClusterStatusContext): NextStep {
   return {
     message: "Add a third instance, because a group of two cannot spare a member for a rebuild.",
     command: formatPatch(facts, { instances: 3 }),
+  };
+}
+
+/** Returns since when the member has failed to join the primary, once that has taken too long. */
+function findStuckSince(name: string, { cluster, members, now }: ClusterStatusContext): string | undefined {
+  const { state, elected } = members.getAssessment(name) ?? {};
+  if (elected || (state !== "Starting" && state !== "Detached")) return undefined;
+  const since = cluster.status?.members?.find((one) => one.name === name)?.assessment?.joiningSince;
+  const createdAt = members.all.find((one) => one.name === name)?.pod?.createdAt;
+  return [since, createdAt].every((at) => hasLasted(at, PRESUMED_LOST_AFTER_MS, now)) ? since : undefined;
+}
+
+/** A restart would not help a member whose new pod never joined, and would delete an ephemeral volume. */
+function isBeyondRestart({ name }: AssessedMember, facts: ClusterStatusContext): boolean {
+  const since = findStuckSince(name, facts);
+  const { kind, pod, volumeDeleted, usesEmptyDir } = facts.members.all.find((one) => one.name === name) ?? {};
+  if (since === undefined || kind === "witness") return false;
+  return (
+    Boolean(volumeDeleted || usesEmptyDir) ||
+    !hasLasted(pod?.createdAt, PRESUMED_LOST_AFTER_MS, new Date(since))
+  );
+}
+
+const describeStuckMember = (name: string, action: string): string =>
+  `${name} has not joined the primary for five minutes. Unless its log shows a recovery in progress or a network error, ${action} it.`;
+
+function adviseRestart(facts: ClusterStatusContext): NextStep {
+  const { members, observed } = facts;
+  const stuck = members.all
+    .filter(({ name }) => findStuckSince(name, facts) && !observed.operation?.rebuilding?.includes(name))
+    .find(({ volumeDeleted, usesEmptyDir }) => !volumeDeleted && !usesEmptyDir);
+  if (!stuck) return undefined;
+  const warning = members.leader && !members.canTolerateLossOf(stuck) ? " Writes may stop meanwhile." : "";
+  return {
+    message: `${describeStuckMember(stuck.name, "restart")} Its volume is kept.${warning}`,
+    command: formatCommand(facts, `delete pod ${resourceNames.pod(stuck.name)}`),
   };
 }
 
@@ -186,6 +266,11 @@ function adviseRebuildOf(target: AssessedMember, facts: ClusterStatusContext): N
   const loss = describeRebuildLoss(assessed, target);
   const assurance =
     state === "Corrupt" ? "No commit is lost, but the donor is not verified first." : "No data is lost.";
+  // Without --force, the rebuild of an undamaged member waits for all others to be ready.
+  const flags = [
+    ...(loss === undefined ? [] : ["--accept-loss"]),
+    ...(isRecovering(target) ? ["--force"] : []),
+  ];
   const sentences = [
     describeRebuild(target),
     loss === undefined ? assurance : `This discards data: ${name} ${loss}.`,
@@ -196,12 +281,15 @@ function adviseRebuildOf(target: AssessedMember, facts: ClusterStatusContext): N
     command:
       state === "Unreachable" && loss === undefined
         ? formatMemberDeletion(target, facts)
-        : formatCommand(facts, `porpoise rebuild ${name}`, ...(loss === undefined ? [] : ["--accept-loss"])),
+        : formatCommand(facts, `porpoise rebuild ${name}`, ...flags),
   };
 }
 
 function describeRebuild({ name, state }: AssessedMember): string {
   if (state === "Unreachable") return `If ${name} is permanently lost, replace it.`;
+  if (state === "Starting" || state === "Detached") return describeStuckMember(name, "rebuild");
+  if (state === "Full")
+    return `The volume of ${name} is full and cannot be expanded. Unless you can free up space, rebuild it on a new volume. If the node's own disk is full, cordon the node first.`;
   return state === "StartFailed"
     ? `If the error is in the data of ${name}, and not in its configuration, rebuild it.`
     : `Rebuild ${name}.`;
@@ -292,11 +380,25 @@ function adviseRestore(facts: ClusterStatusContext): NextStep {
   } = facts.cluster;
   const mayBeIntact = (one: AssessedMember): boolean =>
     one.kind === "voter" && !["Empty", "Cloning"].includes(one.state) && !isBeyondRepair(one, facts);
-  if (status?.backup?.last === undefined || listMembers(facts).some(mayBeIntact)) return undefined;
+  if (listMembers(facts).some(mayBeIntact)) return undefined;
+  if (status?.backup?.last === undefined) return adviseSalvage(facts);
   const target = status.backup.restorableTo === undefined ? [] : ["--to=latest"];
   return {
     message:
       "No member that responds has an intact copy. Unless one can be brought back, restore a backup into a new cluster, which lacks any commits that were not archived.",
     command: formatCommand(facts, `porpoise restore ${name}`, ...target, `--into=${name}-new`),
+  };
+}
+
+/** Without a primary, every mysqld rejects clients, so only the files can be read. */
+function adviseSalvage(facts: ClusterStatusContext): NextStep {
+  const voters = listMembers(facts).filter(({ kind }) => kind === "voter");
+  const damaged = voters.find(needsRebuild);
+  if (!damaged || voters.some(({ elected }) => elected)) return undefined;
+  const lost = voters.filter(({ state }) => state === "Unreachable");
+  const advice = lost.length === 0 ? "" : ` Bring back ${joinInstanceNames(lost)} if possible.`;
+  return {
+    message: `No primary can be elected: no voter that responds has an intact copy, and there is no backup. Do not delete any volume.${advice} To salvage data, open a shell on ${damaged.name}, whose files are in /data/mysql.`,
+    command: formatCommand(facts, `exec -it ${resourceNames.pod(damaged.name)}`, "-c mysql -- sh"),
   };
 }

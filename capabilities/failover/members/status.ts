@@ -1,6 +1,7 @@
 import type { AssessedMember } from "../../../api/plan/memberAssessment";
 import type { FailoverRecord, MemberStatus } from "../../../api/wire/memberStatus";
 import { usesEphemeralStorage } from "../../../api/kinds/ephemeralStorage";
+import { formatRfc3339 } from "../../../lib/kube/time";
 import { belongsToAnotherCluster } from "../../core/cluster/intent";
 import { describeInstanceState, getErrantGtids, type ObservedInstance } from "../../core/cluster/instance";
 import { getHighestTerm } from "../../core/cluster/members/leadership";
@@ -55,16 +56,22 @@ function buildMemberEntries(facts: ClusterStatusContext): readonly Member[] {
     );
   return observed.instances.map((instance) => ({
     ...buildMemberEntry(instance, facts),
-    assessment: toPublishedAssessment(members.getAssessment(instance.name)),
+    assessment: toPublishedAssessment(members.getAssessment(instance.name), facts),
     ...(instance.volumeDeleted && { volumeDeleted: true }),
     ...(observed.operation?.rebuilding?.includes(instance.name) && { rebuilding: true }),
   }));
 }
 
-function toPublishedAssessment(member: AssessedMember | undefined): Member["assessment"] {
+function toPublishedAssessment(
+  member: AssessedMember | undefined,
+  { cluster, members, now }: ClusterStatusContext,
+): Member["assessment"] {
   if (!member) return undefined;
-  const { name: _name, kind: _kind, errant: _errant, volumeDeleted: _deleted, ...assessment } = member;
-  return assessment;
+  const { name, kind: _kind, errant: _errant, volumeDeleted: _deleted, ...assessment } = member;
+  const isJoining = assessment.state === "Starting" || assessment.state === "Detached";
+  if (!isJoining || !members.assessments.some(({ elected }) => elected)) return assessment;
+  const previous = cluster.status?.members?.find((one) => one.name === name)?.assessment;
+  return { ...assessment, joiningSince: previous?.joiningSince ?? formatRfc3339(now) };
 }
 
 function describeCommitMode({ lossy, group }: MemberStatus): string | undefined {

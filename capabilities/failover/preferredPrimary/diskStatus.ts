@@ -13,6 +13,7 @@ const MAX_RECORDS = 16;
 
 /** The message has no measurements, so that the status does not change with every probe. */
 export function buildDiskResponsiveConditions({
+  cluster: { metadata },
   members,
   observed,
 }: ClusterStatusContext): ConditionFinding[] {
@@ -32,7 +33,7 @@ export function buildDiskResponsiveConditions({
     return [falseCondition("DiskResponsive", "SlowDisk", problem + action)];
   }
   if (writeProbe?.error !== undefined) {
-    const message = `The primary ${name} cannot commit its write probe to porpoise.nudge, so clients' writes may be failing too. Fix the cause of this error: ${writeProbe.error}`;
+    const message = `The primary ${name} cannot commit its write probe to porpoise.nudge, so clients' writes may be failing too. If they are, move them to a replica (kubectl porpoise switchover ${metadata.name} -n ${metadata.namespace}). The error is: ${writeProbe.error}`;
     return [falseCondition("DiskResponsive", "WriteProbeFailed", message)];
   }
   return diskProbe ? [trueCondition("DiskResponsive", "The primary's disk responds promptly.")] : [];

@@ -42,11 +42,15 @@ const markBlocked = (plan: VolumeSizePlan, waitsFor: string): VolumeSizePlan => 
   waitsFor,
 });
 
+export const forbidsExpansion = (name: string | undefined, classes: readonly StorageClass[]): boolean =>
+  classes.some(
+    ({ metadata, allowVolumeExpansion }) => metadata.name === name && allowVolumeExpansion !== true,
+  );
+
 function checkStorageClass(plan: VolumeSizePlan, classes: readonly StorageClass[]): VolumeSizePlan {
   const { storageClass } = plan.volume;
-  const found = classes.find(({ metadata }) => metadata.name === storageClass);
-  if (found === undefined || found.allowVolumeExpansion === true) return plan;
-  return markBlocked(plan, `StorageClass ${found.metadata.name} to allow expansion (allowVolumeExpansion)`);
+  if (!forbidsExpansion(storageClass, classes)) return plan;
+  return markBlocked(plan, `StorageClass ${storageClass} to allow expansion (allowVolumeExpansion)`);
 }
 
 /** The storage that remains under one quota limit. */

@@ -6,6 +6,7 @@ import { ANNOTATION } from "../../../api/kinds/labels";
 import { WITNESS_GROUP } from "../../../api/kinds/members";
 import { canonicaliseQuantity, parseQuantity } from "../../../api/kinds/quantity";
 import { hasWaiver } from "../../../api/kinds/waivers";
+import { hasFullVolume } from "../../../api/plan/memberAssessment";
 import { findPersistentApiRejection } from "../../../lib/kube/errors";
 import { isStopRequested, resolveClusterForMember, type DefaultedCluster } from "../../core/cluster/cluster";
 import type { ResourceQuota } from "../../core/cluster/volumes/resourceQuota";
@@ -16,7 +17,7 @@ import { PartialReconcileError } from "../../core/loop/runReconcilers";
 import { observeVolumes } from "./observe";
 import { holdImpossibleReplacements, replaceNextVolume } from "./move";
 import { triggerFileSystemResizes } from "./fileSystemResize";
-import { applyVolumeExpansionLimits, type VolumeExpansionLimits } from "./expansionLimits";
+import { applyVolumeExpansionLimits, forbidsExpansion, type VolumeExpansionLimits } from "./expansionLimits";
 import { updateVolumeClaimTemplates } from "./template";
 import { getSpecSizeToRecord } from "./shrink";
 import { isVolumeOnSharedDisk, type VolumeClaim, type ObservedVolume } from "./volume";
@@ -31,14 +32,15 @@ export async function reconcileStorage(context: ReconcileContext): Promise<Parti
   const plans = all.map((plan) => (isSuspended && !plan.isUrgent ? { ...plan, isDue: false } : plan));
   const observedVolumes = plans.map(({ volume }) => volume);
   await triggerFileSystemResizes(context, observedVolumes);
-  const isDue = plans.some((plan) => plan.isDue);
-  const ordered = isDue ? applyVolumeExpansionLimits(plans, await readExpansionLimits(context)) : plans;
+  const needsLimits = plans.some(({ isDue, volume }) => isDue || hasFullVolume(volume));
+  const limits = needsLimits ? await readExpansionLimits(context) : { classes: [], quotas: [] };
+  const ordered = applyVolumeExpansionLimits(plans, limits);
   const failed: unknown[] = [];
   const volumes: VolumeState[] = [];
   for (const plan of ordered) {
     const outcome = plan.isDue ? await requestExpansion(context, plan).catch(classifyError) : {};
     if (outcome.error !== undefined) failed.push(outcome.error);
-    volumes.push(toVolumeState({ ...plan, ...outcome.wait }));
+    volumes.push(toVolumeState({ ...plan, ...outcome.wait }, limits));
   }
   const growsWhileSuspended = isSuspended && hasAutoGrow(context.cluster);
   const found = {
@@ -114,7 +116,7 @@ function classifyError(error: unknown): ExpansionOutcome {
   return { wait: { waitsFor, isStuck: true } };
 }
 
-function toVolumeState(plan: VolumeSizePlan): VolumeState {
+function toVolumeState(plan: VolumeSizePlan, { classes }: VolumeExpansionLimits): VolumeState {
   const { volume, desiredBytes, waitsFor, isStuck, isAtMax, targetStorageClass, shrinks } = plan;
   const { name, instance, capacityBytes, storageClass, extraVolumeName } = volume;
   return {
@@ -128,6 +130,7 @@ function toVolumeState(plan: VolumeSizePlan): VolumeState {
     ...(isAtMax && { isAtMax }),
     ...(storageClass !== undefined && { storageClass }),
     ...(targetStorageClass !== undefined && { targetStorageClass }),
+    ...(forbidsExpansion(storageClass, classes) && { hasFixedSize: true as const }),
     ...(shrinks && { shrinks }),
     ...(isVolumeOnSharedDisk(volume) && { isNodeDirectory: true as const }),
   };

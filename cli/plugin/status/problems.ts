@@ -16,6 +16,8 @@ const NO_ACTION = "none, this resolves automatically";
 const CLUSTER = "{cluster}";
 const SHOW_LOGS = `kubectl porpoise logs ${CLUSTER}`;
 const EDIT_SPEC = `kubectl edit mysql ${CLUSTER}`;
+const SKIP_FINAL_BACKUP = `kubectl patch mysql ${CLUSTER} --type=merge -p '{"spec":{"deletion":{"finalBackup":false}}}'`;
+const NO_ELECTION = `the members that respond cannot elect a primary, so bring back any missing member, and do not delete any volume; for details, run: ${SHOW_LOGS}`;
 const CHECK_RENEWAL = "check that the controller is running and can renew the certificate";
 
 /** PrimaryReachable is Unknown with these reasons, which is normal behind a NetworkPolicy. */
@@ -74,7 +76,7 @@ const ACTION_BY_REASON: Readonly<Record<ClusterReason, string>> = {
   ArchiveGap: "take a new backup",
   ArchiveBehind: "check the backup store and the archive pod",
   BackupOverdue: "take a backup and check the schedule",
-  BackupFailed: "fix the cause and take a new backup",
+  BackupFailed: `check the backup store and the error in the message, then run: kubectl porpoise backup ${CLUSTER}`,
   Refused: "correct the field named in the message",
   NameTaken: "remove the conflicting object, or use another cluster name",
   UpgradeBlocked: "fix the reported problems, or revert spec.version",
@@ -103,8 +105,8 @@ const ACTION_BY_REASON: Readonly<Record<ClusterReason, string>> = {
   StartupFailed: `correct the option, key or table that the error names; for the full error, run: ${SHOW_LOGS}`,
   OutOfMemory: "raise spec.resources.limits.memory",
   PlainTablespaces: "encrypt or drop the listed tables",
-  FinalBackup: "if the final backup is failing, fix the cause or skip it (docs/backup.md)",
-  FinalArchive: "if the last commits cannot be archived, fix the cause or skip them (docs/deletion.md)",
+  FinalBackup: `wait for the backup, which is retried if it fails; to delete the cluster without one, run: ${SKIP_FINAL_BACKUP}`,
+  FinalArchive: `check the backup store and the archive pod; to delete the cluster without archiving its last commits, run: ${SKIP_FINAL_BACKUP}`,
   VersionEnding: "upgrade MySQL by changing spec.version",
   VersionEnded: "upgrade MySQL by changing spec.version",
   Protected: "set spec.deletion.protect to false to allow the deletion",
@@ -136,7 +138,7 @@ function chooseAction(
   { metadata, status }: MySQLCluster,
   condition: MySQLClusterStatusConditionsItem,
 ): string {
-  const { nextStep } = status ?? {};
+  const { nextStep, needsRecovery } = status ?? {};
   if (nextStep && isAboutMembers(condition)) return `${nextStep.message} Run: ${nextStep.command}`;
   // Such a message, as from a replica cluster, ends with its own command.
   if (
@@ -144,8 +146,11 @@ function chooseAction(
     (condition.type === "Stalled" || condition.message.includes("kubectl "))
   )
     return "follow the instructions in the message";
-  const action =
-    (ACTION_BY_REASON as Readonly<Record<string, string>>)[condition.reason] ?? "see the message";
+  const actions: Readonly<Record<string, string>> = {
+    ...ACTION_BY_REASON,
+    ...(needsRecovery && { NoPrimary: NO_ELECTION }),
+  };
+  const action = actions[condition.reason] ?? "see the message";
   return action.replace(CLUSTER, `${metadata.name} -n ${metadata.namespace}`);
 }
 

@@ -21,29 +21,8 @@ export function findMemberHealthProblem(
 }
 
 /**
- * Uses the leader's count of live voters. That count is slightly stale, so voters whose pods are terminating
- * or missing are excluded too.
- */
-export function hasQuorumWithout(
-  { name, kind, member }: Pick<ObservedInstance, "name" | "kind" | "member">,
-  leader: MemberStatus | undefined,
-  instances: readonly ObservedInstance[],
-): boolean {
-  if (kind === "learner") return true; // Learners do not count towards quorum.
-  if (leader?.quorum === undefined || leader.name === name) return false;
-  const { alive, needed } = leader.quorum;
-  const counted = alive - (member !== undefined && isVoterInConfiguration(leader, name) ? 1 : 0);
-  const others = instances.filter((one) => one.name !== name && one.kind !== "learner");
-  const available = others.filter(
-    ({ name: other, pod, member: own }) =>
-      pod?.terminating === false && own?.fenced === undefined && isVoterInConfiguration(leader, other),
-  );
-  return Math.min(counted, available.length) >= needed;
-}
-
-/**
  * Checks whether any one voter, including the leader, can be unresponsive while its agent restarts. This is
- * weaker than `hasQuorumWithout`, because mysqld keeps running: clusters with one or two voters qualify when
+ * weaker than `canServeWithout`, because mysqld keeps running: clusters with one or two voters qualify when
  * all are ready. The leader's count is slightly stale, so members observed as not ready are excluded too.
  */
 export function canRestartVoterAgent(

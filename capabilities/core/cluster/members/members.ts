@@ -13,7 +13,7 @@ import {
 import type { MemberStatus } from "../../../../api/wire/memberStatus";
 import { getMaxReplicaLagMs, type DefaultedCluster } from "../cluster";
 import type { ObservedInstance } from "../instance";
-import { hasQuorumWithout, canRestartVoterAgent, findMemberHealthProblem } from "./health";
+import { canRestartVoterAgent, findMemberHealthProblem } from "./health";
 import { listWritablePrimaries } from "./leadership";
 import {
   getPendingMembershipChange,
@@ -65,7 +65,7 @@ export interface ClusterMembers {
   /** Returns a phrase to print after "<name>: ", or undefined if the member is healthy. */
   findHealthProblem(instance: ObservedInstance): string | undefined;
   /** Whether the cluster can continue without the member's pod or volume. Always false for the leader. */
-  canTolerateLossOf(instance: Pick<ObservedInstance, "name" | "kind" | "member">): boolean;
+  canTolerateLossOf(instance: Pick<ObservedInstance, "name" | "kind">): boolean;
   /** Checks whether the member's agent can be briefly unresponsive while mysqld keeps running. */
   canRestartAgent(instance: Pick<ObservedInstance, "kind">): boolean;
 }
@@ -111,8 +111,9 @@ export function buildClusterMembers(
     considersItselfVoter: ({ name, member }) =>
       member !== undefined && member.clusterId === leader?.clusterId && isVoterInConfiguration(member, name),
     findHealthProblem: (instance) => findMemberHealthProblem(instance, leader, getMaxReplicaLagMs(cluster)),
-    canTolerateLossOf: (instance) =>
-      canServeWithout(assessed, [instance.name]) && hasQuorumWithout(instance, leader, instances),
+    canTolerateLossOf: ({ name, kind }) =>
+      kind === "learner" ||
+      (leader?.quorum !== undefined && leader.name !== name && canServeWithout(assessed, [name])),
     canRestartAgent: ({ kind }) =>
       leader !== undefined && (kind === "learner" || canRestartVoterAgent(leader, all)),
   };

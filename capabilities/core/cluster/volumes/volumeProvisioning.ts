@@ -67,7 +67,7 @@ export function buildDataVolumeRequest(cluster: DefaultedCluster, member: Member
   const sizes = [size, ...others.map(({ has }) => has)];
   return {
     claimName: resourceNames.dataVolume(member.name),
-    field: findStorageField(cluster, member),
+    field: findStorageField(cluster, member, "storageClass"),
     storageClass,
     sizeBytes: parseQuantity(size),
     maxBytes: Math.max(...sizes.map(parseQuantity)),
@@ -83,14 +83,18 @@ export const listExtraVolumeRequests = ({ spec }: DefaultedCluster, instance: st
     maxBytes: parseQuantity(size),
   }));
 
-/** Returns the block that sets the class of the member's data volume. */
-function findStorageField({ metadata, spec }: DefaultedCluster, { name, group }: Member): string {
+/** Returns the block that sets the class or the size of the member's data volume. */
+export function findStorageField(
+  { metadata, spec }: DefaultedCluster,
+  { name, group }: Member,
+  key: "storageClass" | "size",
+): string {
   const { overrides = [], readReplicas = [] } = spec;
   const ordinal = group === INSTANCES_GROUP ? parseInstanceOrdinal(metadata.name, name) : undefined;
   const override = overrides.findIndex(({ ordinals }) => ordinals.some((other) => other === ordinal));
-  if (overrides[override]?.storage?.storageClass !== undefined) return `spec.overrides[${override}].storage`;
+  if (overrides[override]?.storage?.[key] !== undefined) return `spec.overrides[${override}].storage`;
   const pool = readReplicas.findIndex((candidate) => candidate.name === group);
-  return readReplicas[pool]?.storage?.storageClass === undefined
+  return readReplicas[pool]?.storage?.[key] === undefined
     ? "spec.storage"
     : `spec.readReplicas[${pool}].storage`;
 }

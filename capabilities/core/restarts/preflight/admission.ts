@@ -49,7 +49,11 @@ export async function dryRunPod(
     }
     const field = FIELD_BY_SUBJECT[subject] ?? "pod";
     return {
-      blocker: { field, cause: `the API server rejects the pod: ${message}`, remedy: "Fix the cause" },
+      blocker: {
+        field,
+        cause: `the API server rejects the pod: ${message}`,
+        remedy: "Ask your Kubernetes administrator to allow such a pod",
+      },
     };
   }
 }

@@ -15,6 +15,7 @@ import {
 import { INSTALLATION_ALERTS } from "../../../../capabilities/monitoring/rules/installation";
 import {
   ALERT_SCENARIOS,
+  formatLabels,
   HEALTHY_METRIC_SERIES,
   type AlertScenario,
 } from "../../../kit/monitoring/alertScenarios";
@@ -83,6 +84,20 @@ function buildRuleTest(
 
 test("every alert has a test scenario", () =>
   expect(Object.keys(ALERT_SCENARIOS).sort()).toEqual([...ALERTS].sort()));
+
+test("PorpoiseReplicationStopped fires when only the agent reports a stopped applier, unless a retry succeeds", () => {
+  const buildCase = (values: string, shouldFire: boolean) =>
+    buildRuleTest(
+      "PorpoiseReplicationStopped",
+      { series: { [`porpoise_applier_stopped${formatLabels(1)}`]: values }, firingAfter: "10m" },
+      shouldFire,
+    );
+  const tests = [buildCase("0x10 1x#", true), buildCase("0x10 1x4 0 1x#", false)];
+  writeFileSync(join(folder, "applier-rules.yaml"), dump({ groups: buildClusterRuleGroups() }));
+  const suite = { rule_files: ["applier-rules.yaml"], evaluation_interval: "30s", tests };
+  writeFileSync(join(folder, "applier.yaml"), dump(suite, { lineWidth: -1 }));
+  expect(promtool("test", "rules", "applier.yaml")).toContain("SUCCESS");
+});
 
 test.each(["short", "long"] as const)(
   "alerts fire for their cause and not on a healthy cluster (%s scenarios)",
