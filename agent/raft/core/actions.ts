@@ -205,8 +205,11 @@ export type RaftEvent =
     }
   /** A read-only mysqld has forgotten GTIDs that it had executed, as after RESET BINARY LOGS AND GTIDS. */
   | { readonly type: "gtidsReset" }
-  /** An operation or policy requires the replica to be rebuilt, even if it is quarantined. */
-  | { readonly type: "rebuild" };
+  /**
+   * An operation or policy requires the replica to be rebuilt, even if it is quarantined. `serverUuid` limits the
+   * request to that data, because a repeated request can be queued behind the result of its own clone.
+   */
+  | { readonly type: "rebuild"; readonly serverUuid?: string };
 
 // ---------------------------------------------------------------- actions
 

@@ -219,5 +219,7 @@ export function findRebuildBlocker(state: RaftState): string | undefined {
 }
 
 /** An administrator or a policy has requested that the member's data be replaced. */
-export const onRebuildRequested = (state: RaftState): RaftStepResult =>
-  findRebuildBlocker(state) === undefined ? startClone(state) : withoutActions(state);
+export const onRebuildRequested = (state: RaftState, serverUuid = state.serverUuid): RaftStepResult =>
+  serverUuid === state.serverUuid && findRebuildBlocker(state) === undefined
+    ? startClone(state)
+    : withoutActions(state);

@@ -187,7 +187,7 @@ const eventHandlers: EventHandlers = {
   intent: onIntentReceived,
   transfer: (state, { to, reason }, input) => onSwitchoverRequested(state, to, reason, input),
   shutdown: (state, _event, input) => onPodShutdown(state, input),
-  rebuild: (state) => onRebuildRequested(state),
+  rebuild: (state, { serverUuid }) => onRebuildRequested(state, serverUuid),
   gtidsReset: thenReconcileMysqld((state, _event, input) => onGtidsReset(state, input)),
   observed: thenReconcileMysqld((state, { received, executed = "", health }, { now }) => {
     const serving = health.serving && state.isCorrupt !== true;

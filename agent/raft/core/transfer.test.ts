@@ -29,7 +29,8 @@ import {
   type HeartbeatReply,
   type LeaderRole,
 } from "./index";
-import { SWITCHOVER_CATCH_UP_TIMEOUT_MS, MAX_SWITCHOVER_LAG_MS } from "./transfer";
+import { MAX_SWITCHOVER_LAG_MS } from "../../../api/wire/transfer";
+import { SWITCHOVER_CATCH_UP_TIMEOUT_MS } from "./transfer";
 
 const transfer = (to?: string): RaftEvent => ({ type: "transfer", to, reason: "asked for" });
 

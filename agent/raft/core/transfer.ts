@@ -5,6 +5,7 @@
 import { getInstanceName } from "../../../api/kinds/names";
 import { computeElectionQuorum } from "../../../api/plan/quorum";
 import { countGtids, parseGtidSet } from "../../../api/mysql/gtid";
+import { MAX_SWITCHOVER_LAG_MS } from "../../../api/wire/transfer";
 import { preferIntactPeers } from "./corruption";
 import { isMemberResponsive, computeLosslessAcks } from "./eligibleMembers";
 import { withoutHarmless } from "./harmless";
@@ -49,11 +50,6 @@ import type {
 
 /** After this time, a leader that is switching over steps down without waiting further. */
 export const SWITCHOVER_TIMEOUT_MS = 5_000;
-
-/**
- * Writers must wait for the target's applier, so a replica with more lag is chosen only if there is no other.
- */
-export const MAX_SWITCHOVER_LAG_MS = 2_000;
 
 /**
  * How long a closed leader waits for the target to receive the last commit. Writers are blocked meanwhile.

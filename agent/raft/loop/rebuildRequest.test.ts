@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { computeElectionTuning, createDurableRaftState, createInitialRaftState } from "../core";
+import { computeElectionTuning, createDurableRaftState, createInitialRaftState, step } from "../core";
 import { createFollowerRole } from "../core/state";
 import { decideInPlaceRebuild } from "./rebuildRequest";
 
@@ -7,6 +7,8 @@ const UUID = "00000000-0000-4000-8000-000000000001";
 const durable = { ...createDurableRaftState("shop-1.a"), serverUuids: [UUID], errantGtids: `${UUID}:1` };
 const follow = (receivable) => ({
   ...createFollowerRole("shop-0.a"),
+  lastReplyAt: 0,
+  votePromiseMs: 600,
   lastHeartbeat: { receivable, open: false },
 });
 const diverged = {
@@ -29,6 +31,11 @@ test.each([
     refusal(":1-2"),
   ],
   ["waits for the leader's relay log", { role: follow(false) }, refusal("relay log")],
+  [
+    "waits while the leader is silent",
+    { role: { ...follow(true), lastReplyAt: -600 } },
+    refusal("lost contact"),
+  ],
   ["never replaces the leader's data", { role: { role: "leader" } }, refusal("is the primary")],
   [
     "reports why the last clone failed",
@@ -39,4 +46,9 @@ test.each([
   expect(
     decideInPlaceRebuild({ ...diverged, ...change }, { serverUuid: UUID, errant: `${UUID}:1` }, 0),
   ).toEqual(expected);
+});
+
+test("a request that was queued behind the result of its own clone starts no second clone", () => {
+  const cloned = { ...diverged, serverUuid: "new" };
+  expect(step(cloned, { type: "rebuild", serverUuid: UUID }, { now: 0, random: 0 })).toEqual([cloned, []]);
 });

@@ -4,6 +4,7 @@ import type { InPlaceRebuildRequest } from "../../../api/wire/rebuild";
 import { findRebuildBlocker } from "../core/cloning";
 import { containsGtidText } from "../core/logComparison";
 import type { RaftState } from "../core/types";
+import { getVotePromiseExpiry } from "../core/votePromise";
 
 export type RebuildDecision = "start" | "alreadyStarted" | { readonly refusal: string };
 
@@ -21,5 +22,7 @@ export function decideInPlaceRebuild(
   const { retryAt = now, causes = [] } = state.abortedClones ?? {};
   if (now < retryAt) return refuse(`will retry its clone: ${causes.at(-1) ?? "the donor is busy"}`);
   const blocker = findRebuildBlocker(state);
-  return blocker === undefined ? "start" : refuse(blocker);
+  if (blocker !== undefined) return refuse(blocker);
+  // If the primary has just failed, this member's relay log may hold the only copy of the last commits.
+  return now < getVotePromiseExpiry(state) ? "start" : refuse("has lost contact with the primary");
 }

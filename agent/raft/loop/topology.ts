@@ -265,7 +265,7 @@ class RaftTopology implements ReplicationTopology {
 
   rebuildInPlace(request: InPlaceRebuildRequest): string | undefined {
     const decision = decideInPlaceRebuild(this.runner.snapshot(), request, this.options.clock.now());
-    if (decision === "start") this.runner.post({ type: "rebuild" });
+    if (decision === "start") this.runner.post({ type: "rebuild", serverUuid: request.serverUuid });
     return typeof decision === "string" ? undefined : decision.refusal;
   }
 

@@ -48,6 +48,7 @@ const CANCELS: { readonly [Name in MysqldActionName]?: readonly MysqldActionName
   ],
   quiesce: ["commitEmpty"],
   stopReceiver: ["follow"],
+  clone: ["follow"],
   follow: ["closeAhead"],
 };
 

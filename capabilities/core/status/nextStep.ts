@@ -274,7 +274,7 @@ function adviseRebuildOf(target: AssessedMember, facts: ClusterStatusContext): N
   const sentences = [
     describeRebuild(target),
     loss === undefined ? assurance : `This discards data: ${name} ${loss}.`,
-    ...(verdict === "inPlace" && assessed.isOpen ? ["Writes may stop during the clone."] : []),
+    ...(verdict === "inPlace" && assessed.isOpen ? ["Reads and writes may stop during the clone."] : []),
   ];
   return {
     message: sentences.join(" "),

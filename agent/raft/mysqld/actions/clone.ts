@@ -111,6 +111,8 @@ async function prepare(context: MysqldActionContext, action: CloneAction): Promi
     isDataIntact = await bootMysqldForClone(server);
   }
   const session = server.session("clone");
+  // Stopping the applier in the middle of a `follow` would make it purge the relay log.
+  await context.waitForCancelledActions();
   await stopReplicationThreads(session, server.session("stopper"));
   await session.query("SET GLOBAL offline_mode=ON");
   const sets = await server.readGtidSets(session);
