@@ -115,6 +115,12 @@ function proposeVoters(cluster: ClusterState): (readonly string[])[] {
     });
 }
 
+/** Without a leader, the responses to pre-votes carry the newest configuration. */
+function spreadConfiguration({ configuration }: ClusterState, responsive: readonly Member[]): void {
+  if (responsive.some((one) => one.configuration === configuration))
+    for (const member of responsive) member.configuration &&= configuration;
+}
+
 function step(cluster: ClusterState): void {
   const responsive = listResponsive(cluster);
   if (cluster.term === 0) cluster.configuration = buildConfiguration(cluster, cluster.configuration.voters);
@@ -126,12 +132,7 @@ function step(cluster: ClusterState): void {
     if (winner) elect(cluster, winner);
   }
   const leader = findLeader(cluster);
-  if (!leader) {
-    // Responses to pre-votes spread the newest configuration.
-    if (responsive.some(({ configuration }) => configuration === cluster.configuration))
-      for (const member of responsive) member.configuration &&= cluster.configuration;
-    return;
-  }
+  if (!leader) return spreadConfiguration(cluster, responsive);
   for (const member of responsive) if (member !== leader) follow(cluster, member, leader);
   cluster.isOpen = canCommit(cluster);
   const proposals = proposeVoters(cluster).map((voters) => buildConfiguration(cluster, voters));
