@@ -221,3 +221,6 @@ export const isAboutMembers = ({
 
 /** Separates a condition's own message from the `status.nextStep` that is appended to it. */
 export const NEXT_STEP_INTRODUCTION = " Next step: ";
+
+/** Begins the message of Stalled if every member that has failed to start is being cloned. */
+export const CLONE_WAIT_INTRODUCTION = "Waiting for the clone of ";

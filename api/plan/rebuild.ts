@@ -161,8 +161,10 @@ function findEarlierRepair(
   const broken = absent.filter(needsRepair);
   const names = (broken.length > 0 ? broken : absent).map(({ name }) => name).join(", ");
   const alternative = canForce ? ", or set force: true if writes may stop" : "";
+  const fenced = broken.filter(({ state }) => state === "Fenced").map(({ name }) => name);
+  const repair = fenced.length > 0 ? `Unfence ${fenced.join(", ")}` : `Repair ${names}`;
   return broken.length > 0
-    ? obstruct("blocked", problem, `Repair ${names} first${alternative}.`)
+    ? obstruct("blocked", problem, `${repair} first${alternative}.`)
     : obstruct("waiting", problem, `Wait for ${names} to catch up${alternative}.`);
 }
 

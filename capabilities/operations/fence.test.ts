@@ -51,7 +51,7 @@ test("fence stops mysqld and records the requester, and unfence starts it again"
   confirmFence("shop-2");
   await harness.reconcile();
   expect(harness.status("off").result).toBe(
-    "Fenced shop-2: mysqld is stopped. To undo this, run: kubectl porpoise unfence shop-2",
+    "Fenced shop-2: mysqld is stopped. To undo this, run: kubectl porpoise unfence shop-2 -n retail",
   );
   expect(harness.condition("Replicating").message).toBe(
     "Not all members are ready. shop-2: is fenced. Next step: Unfence shop-2 once you have finished working on it. Run: kubectl porpoise unfence shop-2 -n retail",

@@ -3,7 +3,6 @@
  * listed in a cluster annotation (api/kinds/fences.ts), which reaches the agents in the intent. Instances are
  * fenced one at a time, and only while the others keep quorum. The primary is never fenced.
  */
-import { needsRebuild } from "../../api/plan/memberAssessment";
 import { readFencedInstances, formatFenceAnnotation, type FencesByInstance } from "../../api/kinds/fences";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { toObjectRef } from "../../lib/kube/objects";
@@ -21,6 +20,7 @@ import {
   type OperationProcedure,
   type OperationSituation,
 } from "./decision";
+import { describeNextStep, findLastingProblem } from "./requiredRepair";
 import type { OperationOutcome, OperationStepState } from "./status";
 
 interface WriteFences {
@@ -91,7 +91,7 @@ function decideFence(situation: OperationSituation): OperationDecision<WriteFenc
       return { name: nameFenceStep(name), phase };
     });
   if (current === undefined) {
-    const unfenceCommand = `kubectl porpoise unfence ${names.join(" ")}`;
+    const unfenceCommand = `kubectl porpoise unfence ${names.join(" ")} -n ${situation.cluster.metadata.namespace}`;
     return {
       steps: steps(),
       finalOutcome: buildSucceededOutcome(
@@ -184,25 +184,26 @@ function decideUnfence(situation: OperationSituation): OperationDecision<WriteFe
   const waitsFor = states.find(({ why }) => why !== undefined)?.why;
   if (waitsFor !== undefined) return { steps, waitsFor };
   const removed = names.filter((name) => findInstance(situation, name) === undefined);
-  const damaged = names.filter((name) => isDamaged(situation, name));
-  const serving = names.filter((name) => !removed.includes(name) && !damaged.includes(name));
+  const stuck = names.filter((name) => isStuck(situation, name));
+  const serving = names.filter((name) => !removed.includes(name) && !stuck.includes(name));
   const sentences = [
     ...(serving.length > 0
       ? [`${serving.join(", ")} ${serving.length === 1 ? "is" : "are"} ready again.`]
       : []),
-    ...damaged.map((name) => `${name} is unfenced, but needs a rebuild: see kubectl porpoise status.`),
+    ...stuck.map((name) => `${name} is unfenced, but ${findLastingProblem(situation, name)}.`),
     ...(removed.length > 0 ? [`No longer in the cluster: ${removed.join(", ")}.`] : []),
   ];
-  return { steps, finalOutcome: buildSucceededOutcome(sentences.join(" ")) };
+  const advice = stuck.length > 0 ? describeNextStep(situation) : "";
+  return { steps, finalOutcome: buildSucceededOutcome(sentences.join(" ") + advice) };
 }
 
-const isDamaged = ({ members }: OperationSituation, name: string): boolean =>
-  members.assessments.some((one) => one.name === name && needsRebuild(one));
+const isStuck = (situation: OperationSituation, name: string): boolean =>
+  findLastingProblem(situation, name) !== undefined;
 
 /** The operation does not wait for an instance that has left the cluster or cannot become ready. */
 function describeUnfenceWait(situation: OperationSituation, name: string): string | undefined {
   const instance = findInstance(situation, name);
-  return instance && !isDamaged(situation, name) ? describeReadinessWait(instance, situation) : undefined;
+  return instance && !isStuck(situation, name) ? describeReadinessWait(instance, situation) : undefined;
 }
 
 /** If the cluster is updated concurrently, this patch fails and the reconciliation is retried. */

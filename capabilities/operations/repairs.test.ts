@@ -95,3 +95,25 @@ test("unfence overtakes a restart that waits for the fenced instance", async () 
   await harness.reconcileTimes(2);
   expect(getIntent().fenced).toBeUndefined();
 });
+
+test("unfence finishes with the next step once only a recovery can help", async () => {
+  const leaderless = { role: "replica", ready: false, leader: undefined, rebuildsInPlace: true } as const;
+  const voters = [...harness.agents.members.values()].map(({ memberId }) => memberId);
+  const configuration = { term: 1, version: 2, voters, witnesses: [], k: 1 };
+  harness.agents.updateMember("shop-0", { ...leaderless, configuration });
+  harness.agents.updateMember("shop-1", {
+    ...leaderless,
+    memberId: "shop-1.new",
+    term: 0,
+    configuration: undefined,
+  });
+  harness.agents.updateMember("shop-2", { ...leaderless, mysqld: "down", abstains: true });
+  harness.createOperation("unfence", { type: "unfence", unfence: { instances: ["shop-2"] } });
+  await harness.reconcileTimes(2);
+  expect(harness.status("unfence").phase).toBe("Running");
+  harness.nowMs += 60_000;
+  await harness.reconcileTimes(2);
+  expect(harness.status("unfence").result).toMatch(
+    /^shop-2 is unfenced, but cannot become ready without a primary\. .* Run: kubectl porpoise recover shop -n retail$/,
+  );
+});

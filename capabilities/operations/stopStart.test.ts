@@ -158,3 +158,24 @@ test("a running restart operation fails when spec.stopped is set", async () => {
     result: "shop was stopped during the operation.",
   });
 });
+
+test.each([
+  ["Succeeded", { "shop-1": { applierError: "error 3819" } }],
+  ["Failed", { "shop-0": {}, "shop-1": { errant: "u:1" }, "shop-2": { errant: "u:2" } }],
+])("start ends as %s with the next step if the members report %j", async (phase, reports) => {
+  await stop();
+  harness.createOperation("start", { type: "start" });
+  await harness.reconcileTimes(2);
+  harness.syncStatefulSets();
+  harness.simulateHealthyMembers();
+  for (const [name, report] of Object.entries(reports))
+    harness.agents.updateMember(name, { ...report, ready: false, rebuildsInPlace: true });
+  await harness.reconcileTimes(3);
+  expect(harness.status("start")).toMatchObject({
+    phase,
+    result: expect.stringMatching(
+      /shop-1 needs a rebuild\..* Run: kubectl porpoise rebuild shop-1 -n retail/,
+    ),
+  });
+  expect(stopped()).toBe(false);
+});

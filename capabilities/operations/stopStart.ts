@@ -1,6 +1,6 @@
 /**
  * The stop and start operations set spec.stopped and wait for it to take effect. On failure they revert the
- * field (architecture.md, The API), unless that would stop a cluster that is accepting writes.
+ * field (architecture.md, The API), unless that would stop a cluster that is accepting writes or needs a repair.
  */
 import { isReadOnlyPrimary } from "../../api/wire/site";
 import { isStopRequested } from "../core/cluster/cluster";
@@ -18,6 +18,7 @@ import {
   type OperationDecision,
   type OperationSituation,
 } from "./decision";
+import { describeNextStep, findLastingProblem, needsCommandForPrimary } from "./requiredRepair";
 import type { StepPhase, OperationStepState } from "./status";
 import { patchClusterSpec } from "./store";
 
@@ -48,6 +49,10 @@ function createProcedure(stopped: boolean): OperationProcedure<object, WriteStop
       );
       return { steps: steps("Succeeded", "Failed"), finalOutcome };
     }
+    if (!stopped && needsCommandForPrimary(situation)) {
+      const result = `Started the pods, but the cluster has no primary.${describeRepairs(situation)}`;
+      return { steps: steps("Succeeded", "Failed"), finalOutcome: buildFailedOutcome(result) };
+    }
     const waitsFor = stopped ? describeStopWait(situation) : describeStartWait(situation);
     if (waitsFor !== undefined) return { steps: steps("Succeeded", "Running"), waitsFor };
     const { writer } = situation.members;
@@ -57,7 +62,7 @@ function createProcedure(stopped: boolean): OperationProcedure<object, WriteStop
         : `: ${writer.name} ${isReadOnlyPrimary(writer) ? "is the read-only primary" : "accepts writes"} ${formatTermPhrase(writer)}`;
     const result = stopped
       ? "Stopped the cluster. Its pods were deleted, and its volumes are kept."
-      : `Started the cluster${primaryNote}.`;
+      : `Started the cluster${primaryNote}.${describeRepairs(situation)}`;
     return { steps: steps("Succeeded", "Succeeded"), finalOutcome: buildSucceededOutcome(result) };
   }
 
@@ -106,7 +111,16 @@ function describeStopWait({ instances, cluster, now }: OperationSituation): stri
 
 function describeStartWait(situation: OperationSituation): string | undefined {
   const { writer, all } = situation.members;
-  return writer ? findReadinessWait(all, situation) : "a primary";
+  const expected = all.filter(({ name }) => findLastingProblem(situation, name) === undefined);
+  return writer ? findReadinessWait(expected, situation) : "a primary";
+}
+
+function describeRepairs(situation: OperationSituation): string {
+  const problems = situation.members.all.flatMap(({ name }) => {
+    const problem = findLastingProblem(situation, name);
+    return problem === undefined ? [] : ` ${name} ${problem}.`;
+  });
+  return problems.length === 0 ? "" : problems.join("") + describeNextStep(situation);
 }
 
 export const stopClusterProcedure = createProcedure(true);

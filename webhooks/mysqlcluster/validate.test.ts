@@ -298,6 +298,37 @@ const rows: ValidationCase[] = [
     ],
   },
   {
+    name: "rejects scaling from 3 to 2 if the remaining replica has a stopped applier",
+    previous: buildShopCluster(
+      {},
+      {
+        status: {
+          quorum: { voters: 3, needed: 2, alive: 3 },
+          members: [
+            {
+              name: "shop-1",
+              role: "replica",
+              ready: false,
+              assessment: {
+                state: "ApplierStopped",
+                canVote: true,
+                canAcknowledge: true,
+                canTakeOver: false,
+                canDonate: false,
+                rebuildsInPlace: true,
+              },
+            },
+          ],
+        },
+      },
+    ),
+    next: buildShopCluster({ instances: 2 }),
+    expectedMessages: [
+      "advice: 2 instances without a witness cannot fail over automatically. Add witness: {}.",
+      "spec.instances: the remaining voters would have no quorum, because shop-1 is unhealthy; got 3 -> 2. Repair shop-1 first.",
+    ],
+  },
+  {
     name: "rejects removing a witness that the quorum needs",
     previous: withUnreachableMembers({ instances: 2, witness: {} }, "shop-1"),
     next: buildShopCluster({ instances: 2 }),

@@ -79,6 +79,27 @@ describe("rejects", () => {
       "spec.rebuild.instances: is needed for the quorum or to acknowledge commits; got shop-2. Repair shop-0 first.",
     ],
     [
+      "rebuild of a voter while another is fenced",
+      rebuild("shop-0"),
+      {
+        status: {
+          members: [
+            ...HEALTHY_MEMBERS.slice(0, 2),
+            buildMemberStatus("shop-2", "replica", {
+              assessment: {
+                state: "Fenced",
+                canVote: false,
+                canAcknowledge: false,
+                canTakeOver: false,
+                canDonate: false,
+              },
+            }),
+          ],
+        },
+      },
+      "spec.rebuild.instances: is needed for the quorum or to acknowledge commits; got shop-0. Unfence shop-2 first.",
+    ],
+    [
       "rebuild of one of two instances",
       rebuild("shop-0"),
       {
@@ -228,7 +249,7 @@ describe("accepts and describes", () => {
       undefined,
       [
         "plan: rebuild: shop-2 is wiped and cloned from a replica",
-        "plan: irreversible: data-shop-2-0 is wiped and all its data is lost",
+        "plan: irreversible: data-shop-2-0 is wiped, but no commit is lost",
       ],
     ],
     [
@@ -237,7 +258,7 @@ describe("accepts and describes", () => {
       undefined,
       [
         "plan: rebuild: shop-2 is wiped and restored from the newest backup, then catches up with the primary",
-        "plan: irreversible: data-shop-2-0 is wiped and all its data is lost",
+        "plan: irreversible: data-shop-2-0 is wiped, but no commit is lost",
       ],
     ],
     [
@@ -248,8 +269,8 @@ describe("accepts and describes", () => {
         "plan: rebuild: shop-2 is wiped and cloned from a replica",
         "plan: rebuild: shop-0 is wiped and cloned from a replica",
         "plan: clone: up to 6Gi each, about 2 min each at 64 MiB/s, one at a time",
-        "plan: irreversible: data-shop-2-0 is wiped and all its data is lost",
-        "plan: irreversible: data-shop-0-0 is wiped and all its data is lost",
+        "plan: irreversible: data-shop-2-0 is wiped, but no commit is lost",
+        "plan: irreversible: data-shop-0-0 is wiped, but no commit is lost",
       ],
     ],
     [
@@ -258,7 +279,7 @@ describe("accepts and describes", () => {
       CLUSTER_WITH_WITNESS_AND_POOL,
       [
         "plan: rebuild: shop-bi-0 is wiped and cloned from a replica",
-        "plan: irreversible: data-shop-bi-0-0 is wiped and all its data is lost",
+        "plan: irreversible: data-shop-bi-0-0 is wiped, but no commit is lost",
       ],
     ],
     [
@@ -267,7 +288,36 @@ describe("accepts and describes", () => {
       WITH_ERRANT,
       [
         "plan: rebuild: shop-2 is wiped and cloned from a replica",
-        "plan: irreversible: data-shop-2-0 is wiped and all its data is lost",
+        "plan: irreversible: data-shop-2-0 is wiped, and any data that only it holds is lost",
+      ],
+    ],
+    [
+      "rebuild in place of one of two voters",
+      rebuild("shop-0"),
+      {
+        spec: { instances: 2 },
+        status: {
+          quorum: { voters: 2, needed: 2, alive: 2 },
+          members: [
+            buildMemberStatus("shop-0", "replica", {
+              assessment: {
+                state: "ApplierStopped",
+                canVote: true,
+                canAcknowledge: true,
+                canTakeOver: false,
+                canDonate: false,
+                rebuildsInPlace: true,
+              },
+            }),
+            buildMemberStatus("shop-1", "primary"),
+          ],
+        },
+      },
+      [
+        "plan: rebuild: shop-0 is cloned in place from the primary",
+        "plan: write downtime: reads and writes stop until shop-0 has been cloned",
+        "plan: restart: the primary's mysqld, because no replica can acknowledge its commits",
+        "plan: irreversible: data-shop-0-0 is wiped, but no commit is lost",
       ],
     ],
     [

@@ -100,8 +100,8 @@ function warnUncheckedDonor({
 
 function describeRebuild(operation: MySQLOperation, { cluster, status }: ClusterWithMembers): string[] {
   const { instances: names = [], from } = operation.spec.rebuild ?? {};
-  if (from === "backup") return describeRebuildFromBackup(names);
   const assessed = readAssessedCluster(cluster);
+  if (from === "backup") return describeRebuildFromBackup(names, assessed);
   const hasDonor = (name: string): boolean =>
     assessed.members.some(
       (one) => one.name !== name && one.kind === "voter" && one.canDonate && !one.elected,
@@ -112,10 +112,7 @@ function describeRebuild(operation: MySQLOperation, { cluster, status }: Cluster
   const each = names.flatMap((name) => {
     const source = hasDonor(name) ? "a replica" : "the primary";
     return inPlace.includes(name)
-      ? [
-          `rebuild: ${name} is cloned in place from ${source}`,
-          `write downtime: until ${name} has been cloned`,
-        ]
+      ? [`rebuild: ${name} is cloned in place from ${source}`, ...describeInPlaceDowntime(name, assessed)]
       : [`rebuild: ${name} is wiped and cloned from ${source}`];
   });
   const { storage, config } = applyClusterDefaults(cluster.spec);
@@ -123,20 +120,35 @@ function describeRebuild(operation: MySQLOperation, { cluster, status }: Cluster
   const cloneCount = names.length;
   const copy = formatCloneEstimate({ cloneCount, volumeSize: storage.size, status, donor, config });
   const orderNote = names.length > 1 ? ", one at a time" : "";
-  const erasedVolumes = usesEphemeralStorage(cluster.spec) ? [] : describeErasedVolumes(names);
+  const erasedVolumes = usesEphemeralStorage(cluster.spec) ? [] : describeErasedVolumes(names, assessed);
   return [...each, ...(copy === undefined ? [] : [`clone: ${copy}${orderNote}`]), ...erasedVolumes];
 }
 
+function describeInPlaceDowntime(name: string, { isOpen, topology, quorum }: AssessedCluster): string[] {
+  if (!isOpen || topology === "async" || quorum.voters !== 2)
+    return [`write downtime: until ${name} has been cloned`];
+  return [
+    `write downtime: reads and writes stop until ${name} has been cloned`,
+    "restart: the primary's mysqld, because no replica can acknowledge its commits",
+  ];
+}
+
 /** The controller selects the backup and checks binary log coverage when the operation starts. */
-function describeRebuildFromBackup(names: readonly string[]): string[] {
+function describeRebuildFromBackup(names: readonly string[], assessed: AssessedCluster): string[] {
   return [
     ...names.map(
       (name) =>
         `rebuild: ${name} is wiped and restored from the newest backup, then catches up with the primary`,
     ),
-    ...describeErasedVolumes(names),
+    ...describeErasedVolumes(names, assessed),
   ];
 }
 
-const describeErasedVolumes = (names: readonly string[]): string[] =>
-  names.map((name) => `irreversible: ${objects.dataVolume(name)} is wiped and all its data is lost`);
+const describeErasedVolumes = (names: readonly string[], assessed: AssessedCluster): string[] =>
+  names.map((name) => {
+    const mayLoseData = assessed.members.some(
+      (one) => one.name === name && describeRebuildLoss(assessed, one) !== undefined,
+    );
+    const outcome = mayLoseData ? "and any data that only it holds is lost" : "but no commit is lost";
+    return `irreversible: ${objects.dataVolume(name)} is wiped, ${outcome}`;
+  });

@@ -343,8 +343,10 @@ function adviseFailover(facts: ClusterStatusContext, conditions: readonly Cluste
   };
 }
 
-const isPodStarting = ({ kind, member, pod }: ObservedInstance, { now }: ClusterStatusContext): boolean =>
-  kind !== "learner" && !member && !hasLasted(pod?.createdAt, PRESUMED_LOST_AFTER_MS, now);
+export const isPodStarting = (
+  { kind, member, pod }: ObservedInstance,
+  { now }: Pick<ClusterStatusContext, "now">,
+): boolean => kind !== "learner" && !member && !hasLasted(pod?.createdAt, PRESUMED_LOST_AFTER_MS, now);
 
 function adviseRecovery(facts: ClusterStatusContext): NextStep {
   const { cluster, members } = facts;

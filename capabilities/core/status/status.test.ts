@@ -192,7 +192,7 @@ const available = (observed: ObservedInstance[], isNew = false): string | undefi
 test("reports a shared MySQL startup error once, with a remedy", () => {
   const lost = { ready: false, cause: "mysqld ended while starting: unknown variable 'x=1'" };
   const expectedMessage =
-    "shop-0, shop-1: mysqld ended while starting: unknown variable 'x=1'. If the error names a MySQL option, correct it in spec.config. Otherwise, run: kubectl logs shop-0-0.";
+    "shop-0, shop-1: mysqld ended while starting: unknown variable 'x=1'. If the error names a MySQL option, correct it in spec.config. Otherwise, run: kubectl logs shop-0-0 -n retail.";
   expect(available(instances(lost, lost))).toBe(
     `No primary is available yet (highest term: 1). ${expectedMessage}`,
   );

@@ -107,7 +107,7 @@ function describeOtherWriters({ name, group }: MemberStatus): string {
 function explainMissingPrimary(facts: ClusterStatusContext): ConditionFinding {
   const { members, initialised, cluster } = facts;
   const { statuses, all, quorum, missingVoters } = members;
-  const cause = describeMemberErrors(statuses);
+  const cause = describeMemberErrors(statuses, cluster.metadata.namespace);
   if (areAllVolumesEmpty(facts))
     return falseCondition(
       "Available",
@@ -138,11 +138,18 @@ function explainMissingPrimary(facts: ClusterStatusContext): ConditionFinding {
     };
   if (quorum.alive < quorum.needed) {
     const text = `No quorum: ${describeLiveVoters(quorum)}, but ${formatCount(quorum.needed, "is", "are")} required`;
-    const reason = isLost ? " (data volume is empty)" : "";
-    return falseCondition("Available", "NoQuorum", `${text}. Missing: ${missingVoters.join(", ")}${reason}.`);
+    const missing = missingVoters.map((name) => describeMissingVoter(name, statuses));
+    return falseCondition("Available", "NoQuorum", `${text}. Missing: ${missing.join(", ")}.`);
   }
   const text = `No primary is available yet (highest term: ${getHighestTerm(statuses)}).${describeOutlook(members)} ${cause ?? describeInstanceStates(all)}.`;
   return falseCondition("Available", "NoPrimary", text);
+}
+
+/** A voter that responds is missing only if it is fenced or has a new member ID. */
+function describeMissingVoter(name: string, statuses: readonly MemberStatus[]): string {
+  const member = statuses.find((one) => one.name === name);
+  if (!member) return name;
+  return `${name} (${member.fenced ? "fenced" : "data volume is empty"})`;
 }
 
 const describeOutlook = ({ needsRecovery }: ClusterStatusContext["members"]): string =>

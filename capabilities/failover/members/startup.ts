@@ -1,5 +1,5 @@
 /** Derives conditions from what the members report about their startup and their tablespaces. */
-import { HEALTHY_REASON } from "../../../api/kinds/conditions";
+import { CLONE_WAIT_INTRODUCTION, HEALTHY_REASON } from "../../../api/kinds/conditions";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import {
   falseCondition,
@@ -11,16 +11,19 @@ import {
   type ClusterStatusContext,
   type ConditionFinding,
 } from "../../core/reconciler/statusFacts";
-import { describeMemberErrors } from "./cause";
+import { describeMemberErrors, isAwaitingClone } from "./cause";
 
 export function buildStartupConditions(facts: ClusterStatusContext): readonly ConditionFinding[] {
   const failures = facts.members.statuses.flatMap(({ name, startupFailure }) =>
     startupFailure === undefined ? [] : `${name} is not accepting clients and will retry: ${startupFailure}.`,
   );
+  const down = facts.members.statuses.filter(({ ready, mysqld }) => !ready && mysqld !== "running");
   const cause = describeMemberErrors(
-    facts.members.statuses.filter(({ ready, mysqld }) => !ready && mysqld !== "running"),
+    down.filter((member) => !isAwaitingClone(member)),
+    facts.cluster.metadata.namespace,
   );
   if (failures.length === 0 && cause !== undefined) failures.push(`mysqld cannot start on ${cause}`);
+  if (failures.length === 0) failures.push(...down.filter(isAwaitingClone).map(describeCloneWait));
   return [
     ...(failures.length > 0 ? [stalledCondition("StartupFailed", failures.join(" "))] : []),
     ...(facts.cluster.spec.encryption
@@ -28,6 +31,9 @@ export function buildStartupConditions(facts: ClusterStatusContext): readonly Co
       : []),
   ];
 }
+
+const describeCloneWait = ({ name, cause }: MemberStatus): string =>
+  `${CLONE_WAIT_INTRODUCTION}${name}, which is retried automatically. Last error: ${cause}.`;
 
 function buildEncryptedCondition({ members, cluster }: ClusterStatusContext): ConditionFinding {
   const findings = members.statuses.flatMap(describePlainTablespaces);

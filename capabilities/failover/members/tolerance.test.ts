@@ -134,11 +134,14 @@ const rows: Row[] = [
   },
 ];
 
-test("reports quorum loss when two of three volumes are emptied, although their agents respond", () => {
+test.each([
+  ["data volume is empty", {}],
+  ["fenced", { memberId: "shop-2.1", fenced: { by: "ada", since: "" } }],
+])("reports quorum loss although all agents respond, with each voter's cause: %s", (cause, last) => {
   const voters = ["shop-0.1", "shop-1.1", "shop-2.1"];
   const configuration = { term: 1, version: 1, voters, witnesses: [], k: 1 };
   const instances = ["shop-0", "shop-1", "shop-2"].map((name, i): ObservedInstance => {
-    const fresh = { memberId: `${name}.2`, ready: false };
+    const fresh = { memberId: `${name}.2`, ready: false, ...(i === 2 && last) };
     const own = i === 0 ? { configuration, ready: false } : fresh;
     return { name, kind: "voter", group: "", isInSpec: true, member: buildSampleMemberStatus(name, own) };
   });
@@ -156,7 +159,7 @@ test("reports quorum loss when two of three volumes are emptied, although their 
   expect(status).toMatchObject({ phase: "NoQuorum", quorum: { voters: 3, needed: 2, alive: 1 } });
   const available = status.conditions?.find(({ type }) => type === "Available");
   expect(available?.message).toBe(
-    "No quorum: 1 of 3 voters is available, but 2 are required. Missing: shop-1, shop-2 (data volume is empty).",
+    `No quorum: 1 of 3 voters is available, but 2 are required. Missing: shop-1 (data volume is empty), shop-2 (${cause}).`,
   );
 });
 

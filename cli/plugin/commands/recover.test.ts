@@ -105,7 +105,7 @@ test.each([
 ])(
   "recover follows the code $code instead of the text, and stops waiting",
   async ({ code, reason, waits }) => {
-    answers = { "shop-1-0": { code, reason } };
+    answers = { "shop-2-0": { code, reason } };
     const { err } = await cli.runCommand("recover", "shop", "--dry-run");
     expect(err.includes("Waiting for")).toBe(waits);
     expect(err).toContain("cannot be recovered");
@@ -127,4 +127,17 @@ test("recover contacts no agent while a certificate mismatch hides a running maj
   expect(requests).toEqual([]);
   expect(err).toContain("Restore Secret shop-ca");
   expect(code).toBe(1);
+});
+
+test("no recovery is needed while the primary serves, even if every replica is damaged", async () => {
+  cli.api.put({ ...buildSampleCluster(), status: { primary: "shop-1" } } as never);
+  const damaged = { code: "NotPossible", reason: "restore a backup" };
+  answers = {
+    "shop-0-0": damaged,
+    "shop-1-0": { code: "HasQuorum", reason: "primary" },
+    "shop-2-0": damaged,
+  };
+  const { out, err } = await cli.runCommand("recover", "shop", "--dry-run");
+  expect(err).toContain("does not need recovery");
+  expect(out).not.toContain("restore");
 });

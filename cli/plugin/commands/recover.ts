@@ -55,11 +55,14 @@ kubectl porpoise recover shop`,
       .filter(({ kind }) => kind === "voter")
       .map(({ name: instance }): ClusterMemberRef => ({ cluster: name, namespace, instance }));
     const answers = await collectRecoveryPlans(call, members);
-    call.output.printLines([`Members of ${name}:`, ...formatRecoveryResponses(answers)]);
     const best = selectRecoveryCandidate(answers);
+    const isUnneeded = !best && hasQuorum(cluster, answers);
+    // A damaged member's refusal assumes that the primary is lost, and may advise a restore.
+    const relevant = answers.filter(({ code }) => !isUnneeded || code !== "NotPossible");
+    call.output.printLines([`Members of ${name}:`, ...formatRecoveryResponses(relevant)]);
     if (!best)
       throw new CliError(
-        countMembersWithQuorum(answers) > answers.length / 2
+        isUnneeded
           ? `cluster ${name} has quorum and does not need recovery`
           : `cluster ${name} cannot be recovered from any member; see their responses above and docs/recover.md`,
       );
@@ -79,6 +82,10 @@ kubectl porpoise recover shop`,
     return CLI_EXIT_CODES.done;
   },
 });
+
+const hasQuorum = ({ status }: MySQLCluster, answers: readonly RecoveryPlanResponse[]): boolean =>
+  countMembersWithQuorum(answers) > answers.length / 2 ||
+  answers.some(({ instance, code }) => instance === status?.primary && code === "HasQuorum");
 
 /** The survivor cannot reach members that trust another CA, and would discard their data. */
 function rejectCertificateMismatch({ metadata: { name }, status }: MySQLCluster): void {

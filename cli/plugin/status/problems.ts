@@ -1,5 +1,6 @@
 /** Lists a cluster's unhealthy conditions, each with a recommended action. */
 import {
+  CLONE_WAIT_INTRODUCTION,
   isAboutMembers,
   NEXT_STEP_INTRODUCTION,
   CONDITION_REASONS,
@@ -134,6 +135,24 @@ export const listClusterProgress = ({ status: { conditions = [] } = {} }: MySQLC
     .filter((one) => (one.type === "Available" || one.type === "Reconciling") && isProgress(one))
     .map(({ message }) => message);
 
+function listCloneActions(
+  members: NonNullable<MySQLCluster["status"]>["members"] = [],
+  { reason, message }: MySQLClusterStatusConditionsItem,
+): Readonly<Record<string, string>> {
+  if (message.startsWith(CLONE_WAIT_INTRODUCTION))
+    return { [reason]: `wait for the clone; if its error persists, run: ${SHOW_LOGS}` };
+  const cloning = members.filter(
+    ({ rebuilding, assessment }) => rebuilding || assessment?.state === "Cloning",
+  );
+  const isAnotherMissing = members.some(
+    (one) => !cloning.includes(one) && one.assessment?.state === "Unreachable",
+  );
+  if (cloning.length === 0 || isAnotherMissing) return {};
+  const action = `wait for the clone or rebuild of ${cloning.map(({ name }) => name).join(", ")} to finish`;
+  const isElected = members.some(({ assessment }) => assessment?.elected);
+  return { NoSpareVoter: action, ...(isElected && { NoPrimary: action }) };
+}
+
 function chooseAction(
   { metadata, status }: MySQLCluster,
   condition: MySQLClusterStatusConditionsItem,
@@ -149,6 +168,7 @@ function chooseAction(
   const actions: Readonly<Record<string, string>> = {
     ...ACTION_BY_REASON,
     ...(needsRecovery && { NoPrimary: NO_ELECTION }),
+    ...listCloneActions(status?.members, condition),
   };
   const action = actions[condition.reason] ?? "see the message";
   return action.replace(CLUSTER, `${metadata.name} -n ${metadata.namespace}`);
