@@ -168,6 +168,12 @@ const INCIDENTS: readonly Incident[] = [
     reports: [{}, undefined, undefined, { ...FULL, role: "learner" }],
     command: RECOVER,
   },
+  {
+    name: "a full volume whose agent has not reported its expansion yet",
+    reports: [PRIMARY, READY, FULL],
+    volume: { desiredBytes: 20 * GIB, capacityBytes: 20 * GIB },
+    command: undefined,
+  },
   { name: "a recent start", reports: [PRIMARY, READY, STARTING], ageSeconds: 299, command: undefined },
   { name: "a start that does not end", reports: [PRIMARY, READY, STARTING], command: RESTART },
   {

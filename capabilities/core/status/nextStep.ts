@@ -36,6 +36,8 @@ export const PRESUMED_LOST_AFTER_MS = 300_000;
 const ELECTION_GRACE_MS = 30_000;
 /** A clone that needs more of a volume would soon fill it again. */
 const MAX_CLONE_SHARE = 0.9;
+/** A file system is somewhat smaller than its volume, but at most half as large until a doubling reaches it. */
+const MIN_FILE_SYSTEM_SHARE = 0.6;
 /** The limits in the CRD schema. */
 const MAX_STEP_LENGTH = 2_048;
 const MAX_CONDITION_LENGTH = 4_000;
@@ -107,18 +109,25 @@ function adviseLargerVolumes(facts: ClusterStatusContext): NextStep {
     ({ kind, member }) => kind !== "witness" && isUrgent({ kind }, facts) && member && hasFullVolume(member),
   );
   if (!full || usesEphemeralStorage(cluster.spec)) return undefined;
-  const { waitsFor, isNodeDirectory, isAtMax, hasFixedSize, storageClass } = findDataVolume(full.name, facts);
+  const { isNodeDirectory, isAtMax, hasFixedSize, storageClass } = findDataVolume(full.name, facts);
   if (isNodeDirectory || canReplaceFullVolume(full.name, facts)) return undefined;
   if (hasFixedSize)
     return {
       message: `The volume of ${full.name} is full, and its StorageClass forbids expansion. Allow expansion if the storage driver supports it.`,
       command: `kubectl patch storageclass ${storageClass} -p '{"allowVolumeExpansion":true}'`,
     };
-  if (waitsFor !== undefined || (cluster.spec.storage.autoGrow && !isAtMax)) return undefined;
+  if (isExpansionPending(full, facts) || (cluster.spec.storage.autoGrow && !isAtMax)) return undefined;
   return {
     message: `Expand the volumes, because the volume of ${full.name} is full.`,
     command: formatExpansion(full, facts),
   };
+}
+
+/** The agent's disk figures lag behind the capacity of the claim. */
+function isExpansionPending({ name, member }: ObservedInstance, facts: ClusterStatusContext): boolean {
+  const { waitsFor, capacityBytes = 0, desiredBytes = 0 } = findDataVolume(name, facts);
+  const expectedBytes = MIN_FILE_SYSTEM_SHARE * Math.max(capacityBytes, desiredBytes);
+  return waitsFor !== undefined || (member?.disk?.totalBytes ?? 0) < expectedBytes;
 }
 
 function formatExpansion(full: ObservedInstance, facts: ClusterStatusContext): string {
