@@ -47,7 +47,7 @@ export function isSupportedOperationType(type: OperationType): type is Supported
 /** Returns undefined unless the operation is an automatic replacement. */
 export function getReplacedInstanceName({ metadata, spec }: MySQLOperation): string | undefined {
   const name = metadata.labels?.[LABEL.replaces];
-  return spec.rebuild?.instances.join() === name ? name : undefined;
+  return name !== undefined && spec.rebuild?.instances.join() === name ? name : undefined;
 }
 
 /** The spec with the schema's defaults, as the API server would store it. */

@@ -103,7 +103,7 @@ test("a forced rebuild does not count a terminating pod towards quorum, even if 
   w.createOperation("act", forced);
   expect(await collectDisruptions(w)).toEqual([]);
   expect(w.getProgressMessage("act")).toBe(
-    "Waiting for enough healthy voters to keep quorum without shop-1.",
+    "Waiting for enough healthy voters to keep quorum without shop-1. Wait for shop-2 to catch up.",
   );
 });
 

@@ -308,6 +308,7 @@ describe("promotion and clones", () => {
       3_000,
       () => sim.writableLeader() === f2,
     );
+    sim.run(200); // A heartbeat tells the replica that the new leader has drained.
     f1.post({ type: "rebuild" });
     settleSimulation(sim);
     expect(f1.durable.errantGtids).toBe("");

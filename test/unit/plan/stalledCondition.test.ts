@@ -140,7 +140,7 @@ describe("the Stalled condition reports a primary", () => {
     gathering: "replica to connect",
     barrier: "to acknowledge its first",
     leasing: "a majority to confirm",
-    opening: "opening for writes",
+    opening: "opening to clients",
     quiescing: "pending commits to finish",
     open: undefined,
   } satisfies Record<LeaderPhase, string | undefined>;
