@@ -47,10 +47,14 @@ function definePair(shape: keyof typeof SPECS, ...choices: readonly (readonly Un
   repairTest(`pair ${titles.size}: repairs the ${title}`, SPECS[shape], async ({ primary, replicas }) => {
     const victims = [replicas[0], hitsPrimary ? primary : (replicas[1] ?? WITNESS)];
     for (const [index, state] of states.entries()) await MEMBER_FAULTS[state](victims[index]);
-    await waitUntil(
-      "the status to show the faults",
-      async () => (await readCluster(WARD))?.status?.phase !== "Ready",
-    );
+    const lost = victims.filter((_, index) => states[index] === "lost");
+    await waitUntil("the status to show the faults", async () => {
+      const { phase, members = [] } = (await readCluster(WARD))?.status ?? {};
+      return (
+        phase !== "Ready" &&
+        !members.some(({ name, assessment }) => lost.includes(name) && assessment?.canVote)
+      );
+    });
     const commands = await repairAsPrinted(
       HEALTHY_TIMEOUT_MS + (states.includes("lost") ? PRESUMED_LOST_AFTER_MS : 0),
     );

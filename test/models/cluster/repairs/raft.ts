@@ -132,7 +132,11 @@ function step(cluster: ClusterState): void {
     if (winner) elect(cluster, winner);
   }
   const leader = findLeader(cluster);
-  if (!leader) return spreadConfiguration(cluster, responsive);
+  if (leader) lead(cluster, leader, responsive);
+  else spreadConfiguration(cluster, responsive);
+}
+
+function lead(cluster: ClusterState, leader: Member, responsive: readonly Member[]): void {
   for (const member of responsive) if (member !== leader) follow(cluster, member, leader);
   cluster.isOpen = canCommit(cluster);
   const proposals = proposeVoters(cluster).map((voters) => buildConfiguration(cluster, voters));
