@@ -226,6 +226,8 @@ const describeStuckMember = (name: string, action: string): string =>
 
 function adviseRestart(facts: ClusterStatusContext): NextStep {
   const { members, observed } = facts;
+  // Under a corrupt primary, a member waits for an intact donor, and StorageHealthy has the remedy.
+  if (!listMembers(facts).some(({ canDonate }) => canDonate)) return undefined;
   const stuck = members.all
     .filter(({ name }) => findStuckSince(name, facts) && !observed.operation?.rebuilding?.includes(name))
     .find(({ volumeDeleted, usesEmptyDir }) => !volumeDeleted && !usesEmptyDir);
