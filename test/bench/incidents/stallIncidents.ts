@@ -13,6 +13,8 @@ const STALL_MS = { least: 700, most: 2_000 } as const;
 const LONG_CUT_MS = { least: 4_000, most: 6_000 } as const;
 /** An election that a stall causes may start one election timeout after the stall has ended. */
 const AFTERMATH_MS = 1_200;
+/** Row 6 measures single stalls, so the primary first regains the budget that an earlier one may have used. */
+const STALL_SPACING_MS = 7_000;
 
 async function prepareCut({ primary, replicas }: IncidentContext): Promise<PreparedFault> {
   const members = [primary, ...replicas];
@@ -47,6 +49,7 @@ async function holdFault(fault: PreparedFault, hold: (at: number) => Promise<unk
 export const stall =
   (how: "frozen" | "cut"): Incident =>
   async (context) => {
+    await sleep(STALL_SPACING_MS);
     const fault = await (how === "frozen" ? preparePodFreeze(context.primary.podKey) : prepareCut(context));
     const held = await holdFault(fault, () =>
       sleep(pickFaultMs(context.index, STALL_MS.least, STALL_MS.most)),
