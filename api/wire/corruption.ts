@@ -22,6 +22,21 @@ export const CORRUPTION_SCHEMA = objectSchema({
 });
 export type Corruption = InferMessage<typeof CORRUPTION_SCHEMA>;
 
+/** The file in the data directory that stores the mark. */
+export const CORRUPTION_RECORD_FILE = "porpoise-corruption.json";
+
+export const CORRUPTION_RECORD_SCHEMA = objectSchema({
+  since: stringSchema,
+  /** `table` is absent until a running mysqld has named the tablespace. */
+  tablespaces: listSchema(objectSchema({ space: countSchema, table: maybe(stringSchema) })),
+  /**
+   * The tables of a donor that reported no tablespace IDs, until mysqld has looked them up. If the donor named
+   * no table either, the list is empty and the mark lasts until the next clone.
+   */
+  inheritedTables: maybe(listSchema(stringSchema)),
+});
+export type CorruptionRecord = InferMessage<typeof CORRUPTION_RECORD_SCHEMA>;
+
 /** A page that failed verification in a backup's copy. The member is corrupt if it stores the same bytes. */
 export const SUSPECT_PAGE_SCHEMA = objectSchema({
   space: countSchema,

@@ -1,9 +1,10 @@
 /** Verifies a copy before it becomes a backup: mysqld opens it, and every InnoDB page passes its checksum. */
 import { open, stat } from "node:fs/promises";
 import { join } from "node:path";
-import type { SuspectPage } from "../../api/wire/corruption";
+import { CORRUPTION_RECORD_FILE, type CorruptionRecord, type SuspectPage } from "../../api/wire/corruption";
 import { hashFileRange } from "../../utils/hashFileRange";
 import { getErrorMessage } from "../../utils/errorMessage";
+import { replaceFileAtomically } from "../../utils/replaceFile";
 import { KeyringManager } from "../../lib/keyring/manager";
 import {
   checkTablespace,
@@ -81,11 +82,29 @@ export async function verifyCopiedData(
 }
 
 /** Returns the first corrupt page of the data directory. No mysqld may be running on it. */
-export async function findCorruptPage({
+export async function findCorruptPage(copy: CopiedDataDirectory): Promise<Corruption | undefined> {
+  for await (const found of scanTablespaces(copy)) return found;
+  return undefined;
+}
+
+/** Marks the damaged tablespaces for the agent that will open this data directory (ADR 0101). */
+export async function markCorruptTablespaces(copy: CopiedDataDirectory): Promise<void> {
+  const tablespaces = [];
+  for await (const { suspectPage } of scanTablespaces(copy))
+    if (suspectPage) tablespaces.push({ space: suspectPage.space });
+  if (tablespaces.length === 0) return;
+  const record: CorruptionRecord = { since: new Date().toISOString(), tablespaces };
+  await replaceFileAtomically(join(copy.datadir, CORRUPTION_RECORD_FILE), JSON.stringify(record), {
+    durability: "contentAndName",
+  });
+}
+
+/** Yields the first corrupt page of each tablespace. */
+async function* scanTablespaces({
   mysqld,
   datadir,
   options,
-}: CopiedDataDirectory): Promise<Corruption | undefined> {
+}: CopiedDataDirectory): AsyncGenerator<Corruption> {
   const { command, encryption, signal, progress } = mysqld;
   const keys: MasterKeyLookup = encryption
     ? await new KeyringManager({ datadir, command, encryption }).loadBinlogKeys()
@@ -114,9 +133,8 @@ export async function findCorruptPage({
     const result = await checkTablespace(read(files), keys);
     if (!result.corruptPage) continue;
     const suspectPage = await identifyPage(datadir, files, result);
-    return { ...result.corruptPage, file: files.join(", "), suspectPage };
+    yield { ...result.corruptPage, file: files.join(", "), suspectPage };
   }
-  return undefined;
 }
 
 /** Lets the member compare the page with its own. A missing key says nothing against the page's bytes. */

@@ -13,6 +13,7 @@ import { connectToCloneDonor } from "../dataDirectory/donor";
 import { buildJobMysqldConfig } from "../job/mysqld";
 import { commitRestoredDatadir, readRestoreMarker, getPartialDatadir } from "../dataDirectory/restoreMarker";
 import { inspectDataDirectory } from "../dataDirectory/inspectData";
+import { markCorruptTablespaces } from "../dataDirectory/verify";
 import type { JobProgressTracker } from "../job/progress";
 import {
   assertVolumeEmpty,
@@ -56,6 +57,9 @@ export async function cloneCluster(
     await cloneIntoDirectory(partial, input).finally(() => donor.close());
     progress.startPhase("checking");
     const { gtids, accounts } = await inspectDataDirectory(mysqld, partial, donor.options);
+    // A marked replica is never the donor. A primary may be marked, and another site's marks cannot be read.
+    if (config.source.serves === "primary")
+      await markCorruptTablespaces({ mysqld, datadir: partial, options: donor.options });
     await assertCommitted(config, gtids, dependencies.signal);
     await commitRestoredDatadir(target, { path, clusterId, gtids, accounts });
     return { path, gtids, accounts };

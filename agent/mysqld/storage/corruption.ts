@@ -9,7 +9,7 @@ import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import type { Corruption, SuspectPage } from "../../../api/wire/corruption";
+import type { Corruption, CorruptionRecord, SuspectPage } from "../../../api/wire/corruption";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import { hashFileRange } from "../../../utils/hashFileRange";
 import type { SqlRow } from "../connections/session";
@@ -20,7 +20,6 @@ import {
   readCorruptionRecord,
   saveCorruptionRecord,
   summariseCorruption,
-  type CorruptionRecord,
 } from "./corruptionRecord";
 import { buildGlobalStatusQuery } from "../sql";
 

@@ -5,32 +5,17 @@
 import { readFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import type { Corruption } from "../../../api/wire/corruption";
 import {
-  countSchema,
-  listSchema,
-  maybe,
-  objectSchema,
-  parseWireMessage,
-  stringSchema,
-  type InferMessage,
-} from "../../../api/wire/schema";
+  CORRUPTION_RECORD_FILE,
+  CORRUPTION_RECORD_SCHEMA,
+  type Corruption,
+  type CorruptionRecord,
+} from "../../../api/wire/corruption";
+import { parseWireMessage } from "../../../api/wire/schema";
 import { replaceFileAtomically } from "../../../utils/replaceFile";
 
-const RECORD_SCHEMA = objectSchema({
-  since: stringSchema,
-  /** `table` is absent until a running mysqld has named the tablespace. */
-  tablespaces: listSchema(objectSchema({ space: countSchema, table: maybe(stringSchema) })),
-  /**
-   * The tables of a donor that reported no tablespace IDs, until mysqld has looked them up. If the donor named
-   * no table either, the list is empty and the mark lasts until the next clone.
-   */
-  inheritedTables: maybe(listSchema(stringSchema)),
-});
-export type CorruptionRecord = InferMessage<typeof RECORD_SCHEMA>;
-
 /** The donor's record waits in a file of its own, because a clone that fails may leave the old data. */
-const FILES = { own: "porpoise-corruption.json", donor: "porpoise-donor-corruption.json" } as const;
+const FILES = { own: CORRUPTION_RECORD_FILE, donor: "porpoise-donor-corruption.json" } as const;
 type RecordOwner = keyof typeof FILES;
 
 /** An unreadable file counts as absent, because InnoDB reports the page again when it next reads it. */
@@ -40,7 +25,7 @@ export function readCorruptionRecord(
 ): CorruptionRecord | undefined {
   try {
     const record = parseWireMessage(
-      RECORD_SCHEMA,
+      CORRUPTION_RECORD_SCHEMA,
       JSON.parse(readFileSync(join(datadir, FILES[owner]), "utf8")),
     );
     return typeof record === "string" ? undefined : record;

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { readCorruptionRecord } from "../../../../agent/mysqld/storage/corruptionRecord";
 import {
   getDirectoryStore,
   prepareBackupJobConfig,
@@ -267,6 +268,25 @@ testInNamespace("a clone inherits the mark in a group, until the table is droppe
   const { cluster } = await startGroupCluster({ config });
   await cluster.putIntent({ initialised: true });
   await expectInheritedMark(cluster, { keepsData: true });
+});
+
+test("a cluster that is cloned from a damaged primary starts with a mark for that table alone", async () => {
+  const cluster = await startCluster(1);
+  const { primary } = await waitForRoles(cluster);
+  await createTable(cluster);
+  await damage(cluster, primary);
+  const data = join(cluster.directory, "copy");
+  await mkdir(data);
+  const job = prepareBackupJobConfig(cluster, primary, {
+    store: getDirectoryStore(cluster),
+    uid: "10000002",
+  });
+  const source = { ...job.source, serves: "primary" };
+  const { result } = await startBackupJobProcess(cluster.directory, "clone", { ...job, source, data }).exit;
+  expect(result).toHaveProperty("gtids");
+  expect(readCorruptionRecord(join(data, "mysql"))?.tablespaces).toEqual([
+    { space: await readSpaceId(primary) },
+  ]);
 });
 
 test("a failed backup marks only the member that stores the page, and a clone uses the required donor", async () => {
