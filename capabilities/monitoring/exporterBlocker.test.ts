@@ -17,7 +17,7 @@ const refused = (status: string) => ({
   conditions: [{ type: "ReplicaFailure", status, message: 'pods "x" is forbidden: exceeded quota: q.' }],
 });
 const LOOP =
-  "exporter pod shop-exporter-1 to start: container exporter keeps crashing (Error, exit code 1). Check its log: kubectl logs shop-exporter-1 -c exporter --previous";
+  "exporter pod shop-exporter-1 to start: container exporter keeps crashing (Error, exit code 1). Check its log: kubectl logs shop-exporter-1 -n retail -c exporter --previous";
 const NO_IMAGE =
   "exporter pod shop-exporter-1 to start: corp/exporter:1: not found. Check spec.monitoring.exporter.image and spec.imagePullSecrets";
 const BACK_OFF = 'Back-off pulling image "corp/exporter:1": ErrImagePull: corp/exporter:1: not found';

@@ -27,12 +27,12 @@ export function findExporterBlocker(
 }
 
 function findPodBlocker(pod: Pod, now: Date): string | undefined {
-  const { name } = pod.metadata;
+  const { name, namespace } = pod.metadata;
   const { initContainerStatuses: first = [], containerStatuses: all = [] } = pod.status ?? {};
   const crashing = [...first, ...all].find((one) => isCrashLooping(one, now));
   if (crashing) {
     const { exitCode = "?", reason = "Error" } = crashing.lastState?.terminated ?? {};
-    const log = `kubectl logs ${name} -c ${crashing.name} --previous`;
+    const log = `kubectl logs ${name} -n ${namespace} -c ${crashing.name} --previous`;
     return `exporter pod ${name} to start: container ${crashing.name} keeps crashing (${reason}, exit code ${exitCode}). Check its log: ${log}`;
   }
   const { reason, message = "", container } = findPodProblem(pod) ?? {};

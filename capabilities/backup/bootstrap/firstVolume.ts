@@ -54,15 +54,16 @@ type FirstVolumeFacts = Partial<ObservedClusterState>;
 /** A finished Job is deleted after an hour (jobs.ts), and then a new one is created. */
 function describeRetry(
   job: string,
+  namespace: string,
   { retriesOnEdit, retriesPeriodically, isCheckOnly }: BootstrapJobPlan,
 ): string {
-  if (isCheckOnly === true)
-    return `Remove checkOnly to start the copy, or delete Job ${job} to repeat the check.`;
+  const command = `kubectl delete job ${job} -n ${namespace}`;
+  if (isCheckOnly === true) return `Remove checkOnly to start the copy. To repeat the check, run: ${command}`;
   if (retriesOnEdit === true)
-    return "Correct the SQL or the spec, and the Job will be retried within a minute.";
+    return `Correct the SQL or the spec, and the Job will be retried within a minute. To retry without a change, run: ${command}`;
   const when =
     retriesPeriodically === true ? `within ${RETRY_INTERVAL_MS / 60_000} minutes` : "after an hour";
-  return `Retrying ${when}. To retry immediately, change the spec or delete Job ${job}.`;
+  return `Retrying ${when}. To retry immediately, change the spec or run: ${command}`;
 }
 
 const RETRY_INTERVAL_MS = 300_000;
@@ -92,7 +93,9 @@ export async function bootstrapFirstVolume(
     };
   if (volume === "foreign") {
     const problem = `Volume ${ref.name} already exists and will not be overwritten.`;
-    return reportFailure(`${problem} Delete it, or choose another name for the cluster.`);
+    return reportFailure(
+      `${problem} Choose another name for the cluster. To discard the data on the volume instead, run: kubectl delete pvc ${ref.name} -n ${context.namespace}`,
+    );
   }
   const plan = await find();
   if ("failure" in plan) return reportFailure(plan.failure);
@@ -166,7 +169,7 @@ async function runBootstrapJob(
   const bootstrapResult = { error };
   if (progress.inputsVersion === inputsVersion)
     return {
-      ...reportFailure(`${ensureFullStop(error)} ${describeRetry(progress.job, plan)}`),
+      ...reportFailure(`${ensureFullStop(error)} ${describeRetry(progress.job, context.namespace, plan)}`),
       bootstrapResult,
     };
   await removeJob(kube, getVolumeFillJobRef(context, target));

@@ -262,6 +262,8 @@ export interface VolumeState {
   readonly isNodeDirectory?: true;
   /** The StorageClass forbids expansion. Known only while a volume is full or an expansion is due. */
   readonly hasFixedSize?: true;
+  /** The command that lifts the limit of a ResourceQuota or StorageClass, if one blocks the expansion. */
+  readonly unblockCommand?: string;
 }
 
 export interface ScaleInProgress {

@@ -232,6 +232,17 @@ const INCIDENTS: readonly Incident[] = [
     command: "kubectl porpoise restore shop -n retail --into=shop-new",
   },
   {
+    name: "a corrupt sole primary without a backup",
+    reports: [{ ...PRIMARY, corruption: { since: YESTERDAY, tables: ["app.orders"] } }],
+    command: "kubectl porpoise sql shop -n retail --as=root",
+  },
+  {
+    name: "a full volume whose expansion a quota blocks",
+    reports: [PRIMARY, READY, FULL],
+    volume: { waitsFor: "a quota", isStuck: true, unblockCommand: "kubectl patch resourcequota storage" },
+    command: "kubectl patch resourcequota storage",
+  },
+  {
     name: "no intact copy and no backup",
     reports: [undefined, STOPPED, STOPPED],
     command: "kubectl exec -it shop-1-0 -n retail -c mysql -- sh",

@@ -17,7 +17,7 @@ import {
 import { decideRebuild, describeRebuildLoss, sortForRebuild } from "../../../api/plan/rebuild";
 import { canSurvive, dropUnappliedTransactions } from "../../../api/plan/recovery";
 import { MAX_SWITCHOVER_LAG_MS } from "../../../api/wire/transfer";
-import { findStorageField } from "../cluster/volumes/volumeProvisioning";
+import { findStorageField, formatAllowExpansionCommand } from "../cluster/volumes/volumeProvisioning";
 import type { VolumeState } from "../reconciler/observed";
 import type { ObservedInstance } from "../cluster/instance";
 import { isStopRequested, resolveClusterForMember } from "../cluster/cluster";
@@ -109,12 +109,20 @@ function adviseLargerVolumes(facts: ClusterStatusContext): NextStep {
     ({ kind, member }) => kind !== "witness" && isUrgent({ kind }, facts) && member && hasFullVolume(member),
   );
   if (!full || usesEphemeralStorage(cluster.spec)) return undefined;
-  const { isNodeDirectory, isAtMax, hasFixedSize, storageClass } = findDataVolume(full.name, facts);
+  const { isNodeDirectory, isAtMax, hasFixedSize, storageClass, unblockCommand } = findDataVolume(
+    full.name,
+    facts,
+  );
   if (isNodeDirectory || canReplaceFullVolume(full.name, facts)) return undefined;
   if (hasFixedSize)
     return {
       message: `The volume of ${full.name} is full, and its StorageClass forbids expansion. Allow expansion if the storage driver supports it.`,
-      command: `kubectl patch storageclass ${storageClass} -p '{"allowVolumeExpansion":true}'`,
+      command: formatAllowExpansionCommand(storageClass),
+    };
+  if (unblockCommand !== undefined)
+    return {
+      message: `Raise the quota, because the volume of ${full.name} is full.`,
+      command: unblockCommand,
     };
   if (isExpansionPending(full, facts) || (cluster.spec.storage.autoGrow && !isAtMax)) return undefined;
   return {
@@ -394,12 +402,22 @@ function adviseRestore(facts: ClusterStatusContext): NextStep {
   const mayBeIntact = (one: AssessedMember): boolean =>
     one.kind === "voter" && !["Empty", "Cloning"].includes(one.state) && !isBeyondRepair(one, facts);
   if (listMembers(facts).some(mayBeIntact)) return undefined;
-  if (status?.backup?.last === undefined) return adviseSalvage(facts);
+  if (status?.backup?.last === undefined) return adviseTableReplacement(facts) ?? adviseSalvage(facts);
   const target = status.backup.restorableTo === undefined ? [] : ["--to=latest"];
   return {
     message:
       "No member that responds has an intact copy. Unless one can be brought back, restore a backup into a new cluster, which lacks any commits that were not archived.",
     command: formatCommand(facts, `porpoise restore ${name}`, ...target, `--into=${name}-new`),
+  };
+}
+
+/** The mark ends with the tablespace. A table's name is user text, so the command does not contain it. */
+function adviseTableReplacement(facts: ClusterStatusContext): NextStep {
+  if (!facts.members.leader?.corruption) return undefined;
+  return {
+    message:
+      "No member that responds has an intact copy, and there is no backup. Copy the readable rows out of each table that StorageHealthy names, and then drop the table. This discards the rows that you could not read.",
+    command: formatCommand(facts, `porpoise sql ${facts.cluster.metadata.name}`, "--as=root"),
   };
 }
 

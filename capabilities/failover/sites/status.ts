@@ -270,7 +270,12 @@ function describeRemedy(
 
 /** Neither an external server nor an archive can be cloned in place. */
 function describeNewCopy({ cluster: { metadata, spec } }: ClusterStatusContext, source: string): string {
-  return isExternalSourceName(source) || replicatesFromArchive(spec)
-    ? "apply this cluster's manifest under another name, which copies the source again, and then delete this cluster"
-    : formatCloneAgainAdvice(metadata);
+  if (!isExternalSourceName(source) && !replicatesFromArchive(spec)) return formatCloneAgainAdvice(metadata);
+  const { name, namespace } = metadata;
+  const rename = JSON.stringify([
+    { op: "replace", path: "/metadata", value: { name: `${name}-new`, namespace } },
+    { op: "remove", path: "/status" },
+  ]);
+  const command = `kubectl patch mysql ${name} -n ${namespace} --dry-run=client -o json --type=json -p '${rename}' | kubectl create -f -`;
+  return `copy the source into a new cluster (${command}), and then delete this cluster`;
 }

@@ -37,7 +37,9 @@ test.each([
     harness.kube.put(slice);
     await harness.reconcile();
     expect(harness.condition("Available")).toMatchObject({ status: "False", reason: "NotPublished" });
-    expect(harness.condition("Available").message).toMatch(/for the cause, run kubectl logs shop-0-0$/);
+    expect(harness.condition("Available").message).toMatch(
+      /for the cause, run kubectl logs shop-0-0 -n retail$/,
+    );
   },
 );
 

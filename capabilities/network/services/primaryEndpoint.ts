@@ -22,5 +22,5 @@ export async function reconcileEndpoints(context: ReconcileContext): Promise<Par
   // The result affects only the status. A problem is confirmed with the API server before it is reported.
   if (cache?.isNamespaceSynced(namespace) && isPublished(cache.get(ref))) return {};
   if (isPublished(await kube.get<EndpointSlice>(ref))) return {};
-  return { publishError: writer.unpublished ?? `for the cause, run kubectl logs ${pod}` };
+  return { publishError: writer.unpublished ?? `for the cause, run kubectl logs ${pod} -n ${namespace}` };
 }

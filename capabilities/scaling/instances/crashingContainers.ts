@@ -33,7 +33,7 @@ export function findCrashingContainer({ metadata, status }: Pod, now: Date): Pod
   return {
     reason: restartCount >= RESTARTS_BEFORE_STALLED ? "ContainerFailing" : "ContainerRestarting",
     container: name,
-    message: `${name} exits soon after it starts (${reason}, code ${exitCode}). Check kubectl logs ${metadata.name} -c ${name}, and correct ${fields}.`,
+    message: `${name} exits soon after it starts (${reason}, code ${exitCode}). Check kubectl logs ${metadata.name} -n ${metadata.namespace} -c ${name}, and correct ${fields}.`,
   };
 }
 

@@ -37,6 +37,8 @@ export interface VolumeSizePlan {
   readonly waitsFor?: string;
   /** The wait needs user action. */
   readonly isStuck?: true;
+  /** The command that lifts the limit of a ResourceQuota or StorageClass. */
+  readonly unblockCommand?: string;
   /** The volume will be replaced by one of this StorageClass. */
   readonly targetStorageClass?: string;
   /** The spec requests another class. Unlike `targetStorageClass`, this is known before the move is recorded. */

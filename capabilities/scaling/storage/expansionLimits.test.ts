@@ -26,7 +26,7 @@ const due = (instance: string, more: Partial<VolumeSizePlan> = {}, free = 1): Vo
 const quota = (hard: Record<string, string>, used: Record<string, string>): ResourceQuota => ({
   apiVersion: "v1",
   kind: "ResourceQuota",
-  metadata: { name: "storage" },
+  metadata: { name: "storage", namespace: "retail" },
   status: { hard, used },
 });
 const fast = (allowVolumeExpansion: boolean): StorageClass => ({
@@ -81,4 +81,17 @@ test("reserves quota for full volumes individually, the fullest first", () => {
     "shop-1 ResourceQuota storage to be raised (5Gi available, 10Gi needed)",
     "shop-0 ResourceQuota storage to be raised (5Gi available, 10Gi needed)",
   ]);
+});
+
+test("prints one command that raises the quota far enough for all volumes, even if it is already exceeded", () => {
+  const plans = [due("shop-0"), due("shop-1", { isUrgent: true }), due("shop-2", { isUrgent: true })];
+  const listCommands = (hard: string) =>
+    applyVolumeExpansionLimits(plans, {
+      classes: [],
+      quotas: [quota({ "requests.storage": hard }, { "requests.storage": "30Gi" })],
+    }).flatMap(({ unblockCommand }) => unblockCommand ?? []);
+  expect([...new Set(listCommands("25Gi"))]).toEqual([
+    `kubectl patch resourcequota storage -n retail -p '{"spec":{"hard":{"requests.storage":"60Gi"}}}'`,
+  ]);
+  expect(listCommands("60Gi")).toEqual([]);
 });

@@ -4,7 +4,10 @@
  */
 import { canonicaliseQuantity, formatQuantity, parseQuantity } from "../../../api/kinds/quantity";
 import { isScopedQuota, type ResourceQuota } from "../../core/cluster/volumes/resourceQuota";
-import type { StorageClass } from "../../core/cluster/volumes/volumeProvisioning";
+import {
+  formatAllowExpansionCommand,
+  type StorageClass,
+} from "../../core/cluster/volumes/volumeProvisioning";
 import type { VolumeSizePlan } from "./desiredSize";
 
 /** A list that could not be read is empty and blocks nothing. The API server enforces the limits anyway. */
@@ -20,7 +23,7 @@ export function applyVolumeExpansionLimits(
 ): readonly VolumeSizePlan[] {
   const possible = plans.map((plan) => (plan.isDue ? checkStorageClass(plan, classes) : plan));
   const due = possible.filter(({ isDue }) => isDue);
-  const left = quotas.filter((quota) => !isScopedQuota(quota)).flatMap(listAllowances);
+  const left = quotas.filter((quota) => !isScopedQuota(quota)).flatMap((quota) => listAllowances(quota, due));
   const urgent = due
     .filter(({ isUrgent }) => isUrgent)
     .sort((a, b) => getFreeFraction(a) - getFreeFraction(b));
@@ -35,11 +38,12 @@ export function applyVolumeExpansionLimits(
 const getFreeFraction = ({ volume: { disk } }: VolumeSizePlan): number =>
   disk ? disk.freeBytes / disk.totalBytes : 1;
 
-const markBlocked = (plan: VolumeSizePlan, waitsFor: string): VolumeSizePlan => ({
+const markBlocked = (plan: VolumeSizePlan, waitsFor: string, unblockCommand: string): VolumeSizePlan => ({
   ...plan,
   isDue: false,
   isStuck: true,
   waitsFor,
+  unblockCommand,
 });
 
 export const forbidsExpansion = (name: string | undefined, classes: readonly StorageClass[]): boolean =>
@@ -50,7 +54,11 @@ export const forbidsExpansion = (name: string | undefined, classes: readonly Sto
 function checkStorageClass(plan: VolumeSizePlan, classes: readonly StorageClass[]): VolumeSizePlan {
   const { storageClass } = plan.volume;
   if (!forbidsExpansion(storageClass, classes)) return plan;
-  return markBlocked(plan, `StorageClass ${storageClass} to allow expansion (allowVolumeExpansion)`);
+  return markBlocked(
+    plan,
+    `StorageClass ${storageClass} to allow expansion (allowVolumeExpansion)`,
+    formatAllowExpansionCommand(storageClass),
+  );
 }
 
 /** The storage that remains under one quota limit. */
@@ -59,18 +67,34 @@ interface QuotaAllowance {
   /** Absent if the limit applies to all classes. */
   readonly storageClass?: string;
   remainingBytes: number;
+  /** The command that raises the limit far enough for every due expansion. */
+  readonly raiseCommand: string;
 }
 
 const TOTAL_QUOTA_KEY = "requests.storage";
 const CLASS_QUOTA_SUFFIX = `.storageclass.storage.k8s.io/${TOTAL_QUOTA_KEY}`;
 
-function listAllowances({ metadata, status }: ResourceQuota): QuotaAllowance[] {
+const sumGrowthBytes = (plans: readonly VolumeSizePlan[], storageClass: string | undefined): number =>
+  plans
+    .filter(({ volume }) => storageClass === undefined || volume.storageClass === storageClass)
+    .reduce((sum, { volume, desiredBytes }) => sum + desiredBytes - volume.requestedBytes, 0);
+
+function listAllowances(
+  { metadata, status }: ResourceQuota,
+  due: readonly VolumeSizePlan[],
+): QuotaAllowance[] {
   return Object.entries(status?.hard ?? {}).flatMap(([name, hard]) => {
     if (name !== TOTAL_QUOTA_KEY && !name.endsWith(CLASS_QUOTA_SUFFIX)) return [];
-    const remainingBytes = parseQuantity(hard) - parseQuantity(status?.used?.[name] ?? "0");
-    const storageClass =
-      name === TOTAL_QUOTA_KEY ? {} : { storageClass: name.slice(0, -CLASS_QUOTA_SUFFIX.length) };
-    return [{ quota: metadata.name, ...storageClass, remainingBytes }];
+    const usedBytes = parseQuantity(status?.used?.[name] ?? "0");
+    const storageClass = name === TOTAL_QUOTA_KEY ? undefined : name.slice(0, -CLASS_QUOTA_SUFFIX.length);
+    const limit = canonicaliseQuantity(usedBytes + sumGrowthBytes(due, storageClass));
+    const patch = JSON.stringify({ spec: { hard: { [name]: limit } } });
+    return {
+      quota: metadata.name,
+      storageClass,
+      remainingBytes: parseQuantity(hard) - usedBytes,
+      raiseCommand: `kubectl patch resourcequota ${metadata.name} -n ${metadata.namespace} -p '${patch}'`,
+    };
   });
 }
 
@@ -79,14 +103,7 @@ function reserveQuota(
   plans: readonly VolumeSizePlan[],
   bounds: readonly QuotaAllowance[],
 ): readonly VolumeSizePlan[] {
-  const needs = bounds.map((bound) => {
-    const own = plans.filter(({ volume }) => [undefined, volume.storageClass].includes(bound.storageClass));
-    const bytes = own.reduce(
-      (sum, { volume, desiredBytes }) => sum + desiredBytes - volume.requestedBytes,
-      0,
-    );
-    return { bound, bytes };
-  });
+  const needs = bounds.map((bound) => ({ bound, bytes: sumGrowthBytes(plans, bound.storageClass) }));
   const short = needs.find(({ bound, bytes }) => bytes > Math.max(0, bound.remainingBytes));
   if (short === undefined) {
     needs.forEach(({ bound, bytes }) => (bound.remainingBytes -= bytes));
@@ -95,5 +112,5 @@ function reserveQuota(
   const { bound, bytes } = short;
   const left = formatQuantity(Math.max(0, bound.remainingBytes));
   const reason = `ResourceQuota ${bound.quota} to be raised (${left} available, ${canonicaliseQuantity(bytes)} needed)`;
-  return plans.map((plan) => markBlocked(plan, reason));
+  return plans.map((plan) => markBlocked(plan, reason, bound.raiseCommand));
 }

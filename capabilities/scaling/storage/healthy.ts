@@ -69,6 +69,7 @@ function assessFreeSpace(facts: ClusterStatusContext): ConditionFinding {
     ...describeDedicatedVolumes(own, facts),
     ...others.map(describeSharedDisk),
     ...growth.map(describePendingVolumeChange),
+    ...describeUnblockCommand(failed),
   ];
   const reason = failed.length > 0 ? "GrowFailed" : (worst?.percent ?? 0) >= full ? "Full" : "Filling";
   return falseCondition("StorageHealthy", reason, texts.join(" "));
@@ -85,6 +86,11 @@ function reportFreeSpace(facts: ClusterStatusContext): ConditionFinding {
   return isUnknown && (reason === "Filling" || reason === "Full")
     ? falseCondition("StorageHealthy", reason, message)
     : trueCondition("StorageHealthy", "All volumes have enough free space.");
+}
+
+function describeUnblockCommand(failed: readonly VolumeState[]): string[] {
+  const command = failed.find(({ unblockCommand }) => unblockCommand !== undefined)?.unblockCommand;
+  return command === undefined ? [] : [`An administrator can lift the limit with: ${command}`];
 }
 
 /** Returns whether the volume is being expanded and needs no user action. */

@@ -127,6 +127,7 @@ function toVolumeState(plan: VolumeSizePlan, { classes }: VolumeExpansionLimits)
     ...(extraVolumeName !== undefined && { extraVolumeName }),
     ...(waitsFor !== undefined && { waitsFor }),
     ...(isStuck && { isStuck }),
+    ...(plan.unblockCommand !== undefined && { unblockCommand: plan.unblockCommand }),
     ...(isAtMax && { isAtMax }),
     ...(storageClass !== undefined && { storageClass }),
     ...(targetStorageClass !== undefined && { targetStorageClass }),

@@ -95,9 +95,8 @@ const ACTION_BY_REASON: Readonly<Record<ClusterReason, string>> = {
   PreflightFailed: "correct the field that the message names, or revert the change",
   ContainerFailing: "read the log of the container, then correct or remove it",
   AgentUnreachable: "check the network between the controller and the MySQL pods",
-  RestoreFailed:
-    "make the backup and its store available, after which the restore is retried (docs/restore.md)",
-  InitFailed: "correct the SQL files or the source server that spec.bootstrap names (docs/dumps.md)",
+  RestoreFailed: `make the backup and its store available (docs/restore.md), or correct spec.bootstrap with: ${EDIT_SPEC}`,
+  InitFailed: `correct the SQL files or the source server (docs/dumps.md), or correct spec.bootstrap with: ${EDIT_SPEC}`,
   CheckOnly: `remove checkOnly to start the copy; to read the report first, run: kubectl porpoise preflight ${CLUSTER}`,
   Checking: NO_ACTION,
   ProblemsFound: "apply the fixes in the report of kubectl porpoise preflight",

@@ -222,3 +222,6 @@ export function isClaimSuperseded(
   const differs = actual !== desired || !hasRequestedSize(claim.spec, request);
   return differs && now.getTime() - getCreationMs(claim) >= BINDING_GRACE_MS;
 }
+
+export const formatAllowExpansionCommand = (storageClass: string | undefined): string =>
+  `kubectl patch storageclass ${storageClass} -p '{"allowVolumeExpansion":true}'`;
