@@ -195,7 +195,8 @@ export class MysqldChildProcess {
   /** Returns false if mysqld is not running. */
   signal(signal: NodeJS.Signals): boolean {
     if (this.running === undefined) return false;
-    this.running.isExitRequested = true;
+    // The agent kills a mysqld that refuses connections. If it has already crashed, the crash must be recorded.
+    this.running.isExitRequested ||= !isProcessDying(this.running.pid);
     this.running.child.kill(signal);
     return true;
   }

@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { SupervisorClient } from "../../../agent/mysqld/lifecycle/supervisorClient";
+import { isProcessDying } from "../../../agent/supervisor/earlyExitDetection";
 import { installMemoryHolderLibrary } from "../../../agent/supervisor/holder";
 import compiled from "../../../agent/supervisor/holder.json";
 import { compileHolderLibrary, readGccVersion, hashHolderSource } from "../../../scripts/images/holder";
@@ -236,12 +237,25 @@ const EXITED_MAIN_THREAD_SOURCE = `#include <pthread.h>
 static void *stay(void *none) { sleep(60); return none; }
 int main(void) { pthread_t t; pthread_create(&t, 0, stay, 0); usleep(200000); pthread_exit(0); }`;
 
-test("reports a dying mysqld before it is reaped while the watchdog is armed, and later requests wait for it", async () => {
+async function startDyingMysqld(): Promise<number> {
   await writeFile(join(directory, "dying.c"), EXITED_MAIN_THREAD_SOURCE);
   execFileSync("gcc", ["-pthread", "-o", join(directory, "dying"), join(directory, "dying.c")]);
   await start("sleep 60");
   await connect();
-  const pid = await startMysqld(`exec ${join(directory, "dying")}`);
+  return startMysqld(`exec ${join(directory, "dying")}`);
+}
+
+test("records a crash although the agent kills the dying mysqld before it is reaped", async () => {
+  const pid = await startDyingMysqld();
+  await waitUntil("the crash", () => isProcessDying(pid));
+  await sendRequest({ do: "signal", signal: "SIGKILL" });
+  await waitUntil("the exit", () => exit() !== undefined);
+  expect(exit()).toMatchObject({ pid, wanted: false });
+  expect(await sendRequest({ do: "state" })).toHaveProperty("state.lastEnd");
+});
+
+test("reports a dying mysqld before it is reaped while the watchdog is armed, and later requests wait for it", async () => {
+  const pid = await startDyingMysqld();
   socket?.write(`${JSON.stringify({ do: "beat", forMs: 60_000 })}\n`);
   await sendRequest({ do: "arm", armed: true });
   await waitUntil("the exit", () => exit() !== undefined);
