@@ -92,6 +92,7 @@ export function startSystemAccountSync(
   const { secrets, rootHosts, log } = server.options;
   let opened = { term: 0, at: 0 };
   let runs = 0;
+  let requests = 0;
   const mounted = {
     async readDesiredDigest() {
       const term = openTerm();
@@ -100,7 +101,7 @@ export function startSystemAccountSync(
       const accounts = listSystemAccounts(await secrets(), rootHosts).map((one) => [one.name, one.content]);
       // An option may require other grants.
       const wanted = JSON.stringify([accounts, await server.userConfig(), server.allowsRemoteRoot]);
-      return `${term} ${createHash("sha256").update(wanted).digest("hex")}`;
+      return `${term} ${requests} ${createHash("sha256").update(wanted).digest("hex")}`;
     },
     async apply() {
       const mayHaveStaleSecret = performance.now() - opened.at < server.limits.secretPropagationMs;
@@ -124,7 +125,12 @@ export function startSystemAccountSync(
   };
   syncSecretToMysqld(digests, server.limits.secretPollMs);
   watchForShadowingAccounts(server, openTerm);
-  return syncSecretToMysqld(mounted, server.limits.secretPollMs);
+  const poll = syncSecretToMysqld(mounted, server.limits.secretPollMs);
+  return () => {
+    // A cluster can follow another site and fail back between two polls, without a change of term or Secret.
+    requests += 1;
+    return poll();
+  };
 }
 
 type ProvisioningStep = () => Promise<void>;
