@@ -6,6 +6,7 @@ export class StatementRejectedError extends Error {
     message: string,
     /** The one-based line on which the statement starts, if the client reports it. */
     readonly line?: number,
+    readonly errorNumber?: number,
   ) {
     super(message);
   }
@@ -32,5 +33,6 @@ export function parseMysqlClientError(stderr: string, code: number | null): Stat
   return new StatementRejectedError(
     `ERROR ${number}: ${message.trim()}`,
     line === undefined ? undefined : Number(line),
+    Number.parseInt(number, 10),
   );
 }

@@ -6,6 +6,7 @@
 import { quoteIdentifier } from "../../api/mysql/quote";
 import { buildJsonLiteralExpression } from "./jsonLiteral";
 import { buildQuoteExpression } from "./quoted";
+import { UTC, type RowSettings } from "./rowSettings";
 
 export interface DumpedColumn {
   readonly name: string;
@@ -15,7 +16,23 @@ export interface DumpedColumn {
   readonly fullType: string;
   /** Set for text columns. */
   readonly charset: string | undefined;
+  /** Set for a TIMESTAMP column that is read in UTC, but loaded in another time zone. */
+  readonly needsOffset?: true;
 }
+
+export const markOffsetColumns = (
+  columns: readonly DumpedColumn[],
+  settings: RowSettings | undefined,
+): readonly DumpedColumn[] =>
+  (settings?.timeZone ?? UTC) === UTC
+    ? columns
+    : columns.map((column) => (column.type === "timestamp" ? { ...column, needsOffset: true } : column));
+
+/**
+ * A local time would be ambiguous in the hour that repeats when the clocks go back. MySQL rejects an offset on
+ * the zero value.
+ */
+export const appendUtcOffset = (value: string): string => `CONCAT(${value},IF(${value}+0=0,'','${UTC}'))`;
 
 /** Character sets that convert to utf8mb4 and back without loss. */
 const LOSSLESS_CHARSETS = new Set(["utf8mb4", "utf8mb3", "ascii", "latin1"]);
@@ -46,7 +63,8 @@ const FORMATTERS_BY_TYPE: Readonly<Record<string, (value: string) => string>> = 
 /** Returns an expression that evaluates to the column's value as an SQL literal. */
 export function buildColumnLiteralExpression(column: DumpedColumn): string {
   const value = quoteIdentifier(column.name);
-  return `IF(${value} IS NULL,'NULL',${(FORMATTERS_BY_TYPE[column.type] ?? selectStringFormatter(column))(value)})`;
+  const format = FORMATTERS_BY_TYPE[column.type] ?? selectStringFormatter(column);
+  return `IF(${value} IS NULL,'NULL',${format(column.needsOffset ? appendUtcOffset(value) : value)})`;
 }
 
 function selectStringFormatter({ type, fullType, charset }: DumpedColumn): (value: string) => string {

@@ -41,7 +41,8 @@ export async function* dumpTableRows(
   name: string,
   columns: readonly DumpedColumn[],
 ): AsyncGenerator<Buffer> {
-  const row = columns.map(buildColumnLiteralExpression).join(",',',");
+  // A table may have only generated columns.
+  const row = columns.map(buildColumnLiteralExpression).join(",',',") || "''";
   const table = quoteQualifiedName(db, name);
   client.send(`SELECT CONCAT(',(',${row},')') FROM ${table};\nSELECT ';';\n`);
   const names = columns.map((column) => quoteIdentifier(column.name)).join(",");

@@ -5,6 +5,7 @@
  */
 import { splitByteLines } from "./lines";
 import { stripServerSpecificClauses } from "./portable";
+import { DEFAULT_ROW_SETTINGS, formatRowSettingsLine } from "./rowSettings";
 import type { DumpedTable } from "./table";
 
 export interface DumpTableReader<Rows = Buffer> {
@@ -43,7 +44,7 @@ export async function* fillDumpSkeleton<Rows = Buffer>(
     }
     db = extractName(line, USE) ?? db;
     const createdTable = extractName(line, CREATE);
-    if (createdTable === undefined) yield Buffer.from(`${normaliseLine(line)}\n`, "latin1");
+    if (createdTable === undefined) yield* copyLine(line, last?.table);
     else {
       last = { name: createdTable, table: await reader.table(db, createdTable) };
       yield Buffer.from(`${last.table.definition};\n`);
@@ -52,6 +53,13 @@ export async function* fillDumpSkeleton<Rows = Buffer>(
     if (last !== undefined && extractName(line, FILL) === last.name)
       yield* reader.rows(db, last.name, last.table);
   }
+}
+
+/** The settings precede the lock, because MySQL resolves a table's expressions when it opens the table. */
+function* copyLine(line: string, { rowSettings }: Partial<DumpedTable> = {}): Generator<Buffer> {
+  if (rowSettings && line.startsWith("LOCK TABLES ")) yield formatRowSettingsLine(rowSettings);
+  yield Buffer.from(`${normaliseLine(line)}\n`, "latin1");
+  if (rowSettings && line === "UNLOCK TABLES;") yield formatRowSettingsLine(DEFAULT_ROW_SETTINGS);
 }
 
 const normaliseLine = (line: string): string =>

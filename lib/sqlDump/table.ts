@@ -1,23 +1,48 @@
 /** Reads a table definition from which another server can create an identical table. */
 import { quoteDumpString, quoteIdentifier } from "../../api/mysql/quote";
-import type { DumpedColumn } from "./literals";
+import { analyseExpressions } from "./expressions";
+import { markOffsetColumns, type DumpedColumn } from "./literals";
 import { stripServerSpecificClauses } from "./portable";
+import {
+  chooseRowSettings,
+  readServerRowSettings,
+  type QueryFunction,
+  type RowSettings,
+} from "./rowSettings";
 
 export interface DumpedTable {
   readonly definition: string;
   /** The columns that are not generated. */
   readonly columns: readonly DumpedColumn[];
+  /** Set if the rows must be loaded under other settings than the default ones. */
+  readonly rowSettings?: RowSettings;
 }
-
-type QueryFunction = (sql: string) => Promise<readonly Readonly<Record<string, unknown>>[]>;
 
 /** Results are read as bytes, because as text MySQL loses four-byte characters in expressions. */
 const SESSION =
   "SET SESSION character_set_results=binary, time_zone='+00:00', sql_mode='', sql_quote_show_create=ON";
 
-const buildColumnsQuery = (db: string, name: string): string =>
-  `SELECT column_name name, data_type type, column_type full, character_set_name charset FROM information_schema.columns
-   WHERE table_schema = ${quoteDumpString(db)} AND table_name = ${quoteDumpString(name)} AND generation_expression = '' ORDER BY ordinal_position`;
+export interface TableColumn extends DumpedColumn {
+  readonly isGenerated: boolean;
+}
+
+export async function readTableColumns(
+  query: QueryFunction,
+  db: string,
+  name: string,
+): Promise<TableColumn[]> {
+  const rows = await query(
+    `SELECT column_name name, data_type type, column_type full, character_set_name charset, generation_expression <> '' computed
+     FROM information_schema.columns WHERE table_schema = ${quoteDumpString(db)} AND table_name = ${quoteDumpString(name)} ORDER BY ordinal_position`,
+  );
+  return rows.map(({ name: column, type, full, charset, computed }) => ({
+    name: String(column),
+    type: String(type),
+    fullType: String(full),
+    charset: charset === null ? undefined : String(charset),
+    isGenerated: String(computed) === "1",
+  }));
+}
 
 /** Needs a dedicated session. @throws Error if the server does not report the table accurately */
 export async function readTableDefinition(
@@ -26,14 +51,7 @@ export async function readTableDefinition(
   name: string,
 ): Promise<DumpedTable> {
   await query(SESSION);
-  const columns = (await query(buildColumnsQuery(db, name))).map(
-    ({ name: column, type, full, charset }): DumpedColumn => ({
-      name: String(column),
-      type: String(type),
-      fullType: String(full),
-      charset: charset === null ? undefined : String(charset),
-    }),
-  );
+  const columns = (await readTableColumns(query, db, name)).filter(({ isGenerated }) => !isGenerated);
   const database = quoteIdentifier(db);
   const table = `${database}.${quoteIdentifier(name)}`;
   const [row] = await query(`SHOW CREATE TABLE ${table}`);
@@ -49,7 +67,15 @@ export async function readTableDefinition(
     const list = members.map((member) => quoteDumpString(member)).join(",");
     definition = definition.replace(before, () => `  ${quoted} ${column.type}(${list})`);
   }
-  return { definition: stripServerSpecificClauses(definition), columns };
+  const expressions = analyseExpressions(definition);
+  const rowSettings = expressions.hasExpressions
+    ? await chooseRowSettings(query, await readServerRowSettings(query), table, expressions)
+    : undefined;
+  return {
+    definition: stripServerSpecificClauses(definition),
+    columns: markOffsetColumns(columns, rowSettings),
+    rowSettings,
+  };
 }
 
 /** MySQL prints four-byte characters in ENUM and SET members as `?`. */

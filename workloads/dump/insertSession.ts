@@ -14,12 +14,11 @@ import {
 } from "../../lib/mysqlProtocol/packets";
 import { SQL_LOADER_ACCOUNT } from "./createDatadir";
 import { StatementRejectedError } from "../../lib/sqlDump/client";
+import { buildRowSettingsStatement, DEFAULT_ROW_SETTINGS } from "../../lib/sqlDump/rowSettings";
 
-/** Accepts any value that the original server accepted. */
-export const LOAD_SESSION_SETTINGS =
-  "time_zone='+00:00', sql_mode='NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES', foreign_key_checks=0, autocommit=1, wait_timeout=31536000";
+export const LOAD_SESSION_SQL = `${buildRowSettingsStatement(DEFAULT_ROW_SETTINGS)}, foreign_key_checks=0, autocommit=1, wait_timeout=31536000`;
 /** Names and plain literals are UTF-8, but the binary client character set spares the parser from decoding. */
-const SESSION = `SET ${LOAD_SESSION_SETTINGS}, character_set_connection=utf8mb4, character_set_client=binary`;
+const SESSION = `${LOAD_SESSION_SQL}, character_set_connection=utf8mb4, character_set_client=binary`;
 
 export class InsertSession {
   private constructor(private readonly connection: PacketConnection) {}
@@ -43,7 +42,7 @@ export class InsertSession {
       );
     if (response[0] === RESPONSE.ok) return;
     const { errno, sqlState, message } = parseErrorPacket(response);
-    throw new StatementRejectedError(`ERROR ${errno} (${sqlState}): ${message}`);
+    throw new StatementRejectedError(`ERROR ${errno} (${sqlState}): ${message}`, undefined, errno);
   }
 
   close(): void {

@@ -8,6 +8,7 @@ import { quoteIdentifier } from "../../api/mysql/quote";
 import type { MysqlClientConfig } from "./client";
 import { InsertSession } from "./insertSession";
 import { StatementRejectedError } from "../../lib/sqlDump/client";
+import { buildRowSettingsStatement } from "../../lib/sqlDump/rowSettings";
 import { loadSqlStream } from "./load";
 import { splitDumpSections } from "./sections";
 import { chooseLoadSessionCount, SessionPool } from "./sessionPool";
@@ -15,7 +16,7 @@ import { chooseLoadSessionCount, SessionPool } from "./sessionPool";
 export type LocalMysqlClientConfig = MysqlClientConfig & { readonly socket: string };
 
 /** The answer shows that the client has run everything before this line and has released the table. */
-const UNLOCK_AND_SYNC = Buffer.from("UNLOCK TABLES; SELECT HEX(DATABASE());\n");
+const UNLOCK_AND_SYNC = Buffer.from("UNLOCK TABLES; SELECT HEX(DATABASE()), @@time_zone, @@sql_mode;\n");
 
 /** @throws StatementRejectedError with a line number in the file, or the source's error */
 export async function loadDumpInParallel(
@@ -44,8 +45,7 @@ export async function loadDumpInParallel(
         yield UNLOCK_AND_SYNC;
         const response = await responses.next();
         if (response.done === true) return; // The client has failed, and reports why.
-        const use = Buffer.from(`USE ${quoteIdentifier(Buffer.from(response.value, "hex").toString())}`);
-        await Promise.all(sessions.map((session) => session.execute(use)));
+        await Promise.all(sessions.map((session) => copyClientState(session, response.value)));
         divertedLines -= countLines(UNLOCK_AND_SYNC);
         isDiverting = true;
       }
@@ -62,10 +62,17 @@ export async function loadDumpInParallel(
     server.signal.throwIfAborted();
     const isFromClient = error instanceof StatementRejectedError && !(error instanceof RowsRejectedError);
     if (!isFromClient || error.line === undefined) throw error;
-    throw new StatementRejectedError(error.message, error.line + divertedLines);
+    throw new StatementRejectedError(error.message, error.line + divertedLines, error.errorNumber);
   } finally {
     for (const session of sessions) session.close();
   }
+}
+
+/** @param response the answer to UNLOCK_AND_SYNC */
+async function copyClientState(session: InsertSession, response: string): Promise<void> {
+  const [database = "", timeZone = "", sqlMode = ""] = response.split("\t");
+  await session.execute(Buffer.from(`USE ${quoteIdentifier(Buffer.from(database, "hex").toString())}`));
+  await session.execute(Buffer.from(buildRowSettingsStatement({ timeZone, sqlMode })));
 }
 
 /** Its line number already refers to the file. */
@@ -73,7 +80,9 @@ class RowsRejectedError extends StatementRejectedError {}
 
 const insertRows = (session: InsertSession, statement: Buffer, line: number): Promise<void> =>
   session.execute(statement).catch((error: unknown) => {
-    throw error instanceof StatementRejectedError ? new RowsRejectedError(error.message, line) : error;
+    throw error instanceof StatementRejectedError
+      ? new RowsRejectedError(error.message, line, error.errorNumber)
+      : error;
   });
 
 function countLines(bytes: Buffer): number {

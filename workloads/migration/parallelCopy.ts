@@ -7,7 +7,7 @@ import type { GtidSet } from "../../api/mysql/gtid";
 import { formatCount } from "../../utils/formatCount";
 import { getWrappedMysqlErrno } from "../binlog/source";
 import { SQL_LOADER_ACCOUNT } from "../dump/createDatadir";
-import { InsertSession, LOAD_SESSION_SETTINGS } from "../dump/insertSession";
+import { InsertSession, LOAD_SESSION_SQL } from "../dump/insertSession";
 import { chooseLoadSessionCount, SessionPool } from "../dump/sessionPool";
 import { getConnectionSocket } from "../../lib/mysqlProtocol/mysql2Client";
 import { planTableCopies, type TableCopyPlan } from "./keyRanges";
@@ -84,7 +84,7 @@ async function copyTables(
       target.on("error", () => undefined); // The next query receives the same error.
       workers.push({ source: connection, target, inserter: await InsertSession.open(socket) });
       await target.query(buildRowCopySessionSql({ isMariadb: false }));
-      await target.query(`SET ${LOAD_SESSION_SETTINGS}, GLOBAL local_infile=ON`);
+      await target.query(`${LOAD_SESSION_SQL}, GLOBAL local_infile=ON`);
     }
     const pool = new SessionPool(workers);
     for (const [at, plan] of plans.entries()) {

@@ -1,0 +1,83 @@
+/**
+ * MySQL accepts no values for generated columns, and evaluates all expressions again when it loads a row. This
+ * module chooses the session settings under which they have their original values (ADR 107).
+ */
+import { quoteDumpString } from "../../api/mysql/quote";
+import type { TableExpressions } from "./expressions";
+
+export type QueryFunction = (sql: string) => Promise<readonly Readonly<Record<string, unknown>>[]>;
+
+export interface RowSettings {
+  /** Unless this is UTC, each TIMESTAMP literal needs an offset. */
+  readonly timeZone: string;
+  readonly sqlMode: string;
+}
+
+export const UTC = "+00:00";
+
+/** Accepts any value that the original server accepted. */
+export const DEFAULT_ROW_SETTINGS: RowSettings = {
+  timeZone: UTC,
+  sqlMode: "NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES",
+};
+
+/** These modes change the result of an expression, but neither reject a value nor change the syntax. */
+const RESULT_MODES = /NO_UNSIGNED_SUBTRACTION|PAD_CHAR_TO_FULL_LENGTH|TIME_TRUNCATE_FRACTIONAL/g;
+const SAMPLED_ROWS = 10_000;
+
+/** Returns the settings that correspond to the server's defaults. A pod's system time zone is UTC. */
+export async function readServerRowSettings(query: QueryFunction): Promise<RowSettings> {
+  const [row = {}] = await query("SELECT @@GLOBAL.time_zone time_zone, @@GLOBAL.sql_mode sql_mode");
+  const zone = String(row["time_zone"]);
+  return {
+    timeZone: /^(SYSTEM|(Etc\/)?UTC)$/i.test(zone) ? UTC : zone,
+    sqlMode: [DEFAULT_ROW_SETTINGS.sqlMode, ...(String(row["sql_mode"]).match(RESULT_MODES) ?? [])].join(","),
+  };
+}
+
+/** Returns those of the server's settings that matter to a table, or undefined if none does. */
+export function selectRowSettings(server: RowSettings, table: TableExpressions): RowSettings | undefined {
+  const timeZone = table.usesTimeZone ? server.timeZone : UTC;
+  const isDefault = timeZone === UTC && server.sqlMode === DEFAULT_ROW_SETTINGS.sqlMode;
+  return table.hasExpressions && !isDefault ? { timeZone, sqlMode: server.sqlMode } : undefined;
+}
+
+/**
+ * Many drivers set their sessions to UTC whatever the server's default is, so UTC is kept if it explains more
+ * of a sample of the rows. Leaves the session in UTC.
+ * @param table the quoted name
+ */
+export async function chooseRowSettings(
+  query: QueryFunction,
+  server: RowSettings,
+  table: string,
+  expressions: TableExpressions,
+): Promise<RowSettings | undefined> {
+  const conditions = expressions.zoneDependent.flatMap(({ kind, name, expression }) => {
+    if (kind === "check") return [`(${expression} IS NOT FALSE)`];
+    return kind === "stored" ? [`(CAST(${name} AS BINARY) <=> CAST(${expression} AS BINARY))`] : [];
+  });
+  if (server.timeZone === UTC || conditions.length === 0) return selectRowSettings(server, expressions);
+  const countMatches = async (zone: string): Promise<number> => {
+    await query(`SET time_zone=${zone}`);
+    // An expression may fail in a zone in which it has never been evaluated.
+    const [row] = await query(
+      `SELECT IFNULL(SUM(n), 0) total FROM (SELECT ${conditions.join(" + ")} n FROM ${table} LIMIT ${SAMPLED_ROWS}) s`,
+    ).catch(() => []);
+    return Number(String(row?.["total"] ?? 0));
+  };
+  const prefersUtc = (await countMatches("DEFAULT")) < (await countMatches(`'${UTC}'`));
+  return selectRowSettings(prefersUtc ? { ...server, timeZone: UTC } : server, expressions);
+}
+
+/** A server without time zone tables would reject a named zone, so it uses its own default instead. */
+export function buildRowSettingsStatement({ timeZone, sqlMode }: RowSettings): string {
+  const quoted = quoteDumpString(timeZone);
+  const zone = /^[+-]/.test(timeZone)
+    ? quoted
+    : `IF(CONVERT_TZ(NOW(),'${UTC}',${quoted}) IS NULL,@@GLOBAL.time_zone,${quoted})`;
+  return `SET time_zone=${zone}, sql_mode=${quoteDumpString(sqlMode)}`;
+}
+
+export const formatRowSettingsLine = (settings: RowSettings): Buffer =>
+  Buffer.from(`${buildRowSettingsStatement(settings)};\n`);
