@@ -3511,6 +3511,7 @@ spec:
                   properties:
                     backup: { type: string, maxLength: 253, description: Name of the MySQLBackup. }
                     path: { type: string, maxLength: 1024, description: "Path of the backup in its store." }
+                    warnings: { type: array, maxItems: 16, items: { type: string, maxLength: 4096 }, description: "How the restored data differs from the original, and what else needs attention." }
                     time:
                       {
                         type: string,

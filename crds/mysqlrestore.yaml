@@ -283,6 +283,7 @@ spec:
                       lastTransitionTime: { type: string, format: date-time, description: "Time at which the condition's status last changed." }
                       observedGeneration: { type: integer, format: int64, description: "The metadata.generation that this condition describes." }
                 restoredTo: { type: string, maxLength: 1024, description: "Time or transaction that the data was restored to." }
+                warnings: { type: array, maxItems: 16, items: { type: string, maxLength: 4096 }, description: "How the restored data differs from the original, and what else needs attention." }
                 instance: { type: string, maxLength: 63, description: "Instance on whose volume the data directory is swapped. It keeps the previous data until you set conclude." }
                 swap:
                   type: object

@@ -64,6 +64,7 @@ import { openBackupStore } from "./store/open";
 import { DEFAULT_STORE_LIMITS } from "./store/requests";
 import { openArchivedLogs } from "./archiver/search/archivedLogs";
 import type { BackupJobDependencies } from "./job/dependencies";
+import { addWarningsToResult } from "./job/warnings";
 
 /** Kubernetes limits a termination message to 4,096 bytes. */
 const MAX_MESSAGE_LENGTH = 3_000;
@@ -229,7 +230,8 @@ async function main([command = "", file]: readonly string[]): Promise<object> {
   try {
     // The archiver keeps retrying, and reports a missing key in its state.
     if (command !== "archive") await waitForKeyFiles(config, { progress, signal: shutdown.signal });
-    return await run(config, { progress, signal: shutdown.signal });
+    const result = await run(config, { progress, signal: shutdown.signal });
+    return addWarningsToResult(result, progress.warnings);
   } catch (error) {
     // Node.js reports an interrupted step as "The operation was aborted", without the reason.
     if (error instanceof Error && error.name === "AbortError") shutdown.signal.throwIfAborted();

@@ -1733,6 +1733,8 @@ export interface MySQLClusterStatusRestored {
   readonly backup?: string;
   /** Path of the backup in its store. */
   readonly path?: string;
+  /** How the restored data differs from the original, and what else needs attention. */
+  readonly warnings?: readonly string[];
   /** Point in time of the restored data: the commit time of the last transaction or, if that is unknown, the time of the backup. */
   readonly time?: string;
   /** Commit time of the last restored transaction, if the archive records it. */

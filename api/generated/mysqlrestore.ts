@@ -94,6 +94,8 @@ export interface MySQLRestoreStatus {
   readonly conditions?: readonly MySQLRestoreStatusConditionsItem[];
   /** Time or transaction that the data was restored to. */
   readonly restoredTo?: string;
+  /** How the restored data differs from the original, and what else needs attention. */
+  readonly warnings?: readonly string[];
   /** Instance on whose volume the data directory is swapped. It keeps the previous data until you set conclude. */
   readonly instance?: string;
   /** Identity and progress of the most recent data directory swap. */

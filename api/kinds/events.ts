@@ -40,6 +40,7 @@ export const EVENT_TYPE_BY_REASON = {
   Stopped: "Normal",
   Started: "Normal",
   BackupPassedOver: "Warning",
+  RestoreWarning: "Warning",
   Promoted: "Normal",
   Demoted: "Normal",
   WrittenAfterCutover: "Warning",

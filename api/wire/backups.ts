@@ -5,6 +5,7 @@
 import type { CopyCorruption } from "./corruption";
 import type { GtidText } from "../mysql/gtid";
 import type { CommitStamp } from "./timeline";
+import type { DataOptions } from "../mysql/dataOptions";
 
 /**
  * A backup location as a Job receives it, with paths inside the Job's pod. `credentials` is the folder where
@@ -110,6 +111,8 @@ export interface BackupManifest {
   readonly parts: readonly BackupPart[];
   /** Non-default options that mysqld needs in order to read the data, such as `lower_case_table_names`. */
   readonly options: Readonly<Record<string, string>>;
+  /** The source's options that affect data. Absent up to 0.5.0, which rejects them in `options`. */
+  readonly dataOptions?: DataOptions;
   /** `keyId` identifies the key. `mac` authenticates the rest of the manifest, and through it every part. */
   readonly encrypted?: { readonly cipher: "aes-256-ctr"; readonly keyId: string; readonly mac: string };
   /** The path at which an encrypted backup was stored. */
@@ -302,8 +305,8 @@ export interface RestoreJobConfig extends CommonJobConfig {
    */
   readonly joins?: boolean;
   /**
-   * For a dump: the new cluster's options for initialising the data directory. Defaults to those of the
-   * source.
+   * The target cluster's data options. A dump initialises a new cluster's data directory with them, and they
+   * stand in for those of a backup that has no record.
    */
   readonly options?: Readonly<Record<string, string>>;
   /**
@@ -421,6 +424,8 @@ export type BackupJobResult =
        * may be a summary such as "and 7 more".
        */
       readonly accounts?: readonly string[];
+      /** After a restore: how the data differs from the original, and what else needs the user's attention. */
+      readonly warnings?: readonly string[];
     }
   | { readonly error: string; readonly corruption?: CopyCorruption };
 
@@ -446,6 +451,10 @@ export interface RestoredDataMarker {
   readonly asked?: string;
   /** The accounts in the data, as user@host, so that a repeated Job reports them too. */
   readonly accounts?: readonly string[];
+  /** The warnings about the data, for the same purpose. */
+  readonly warnings?: readonly string[];
+  /** The source's options at the restored point in time. */
+  readonly dataOptions?: DataOptions;
   readonly restoredAt: string;
 }
 

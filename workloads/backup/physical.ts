@@ -94,7 +94,7 @@ export interface BackupAttempt<Config extends BackupJobConfig = BackupJobConfig>
   readonly datadir: string;
 }
 
-export interface ClonedBackupSource extends Pick<CloneDonor, "version" | "options"> {
+export interface ClonedBackupSource extends Pick<CloneDonor, "version" | "options" | "dataOptions"> {
   /** The mysqld that can open the copy. */
   readonly mysqld: JobMysqldConfig;
   readonly begunAt: string;
@@ -123,6 +123,7 @@ export async function cloneBackupSource({
     dataAt: new Date().toISOString(),
     version: donor.version,
     options: donor.options,
+    dataOptions: donor.dataOptions,
   };
 }
 
@@ -131,8 +132,8 @@ export const identifyBackup = ({ clusterId, cluster, namespace, backup }: Backup
 
 async function copyAndStore(work: BackupAttempt): Promise<BackupManifest> {
   const { config, dependencies, key, datadir } = work;
-  const { mysqld, begunAt, dataAt, version, options } = await cloneBackupSource(work);
-  const copy = { mysqld, datadir, options: { ...options, ...NON_DURABLE_MYSQLD_OPTIONS } };
+  const { mysqld, begunAt, dataAt, version, options, dataOptions } = await cloneBackupSource(work);
+  const copy = { mysqld, datadir, options: { ...dataOptions, ...NON_DURABLE_MYSQLD_OPTIONS } };
   const { gtids } = await verifyCopiedData(copy, config.source.instance);
   const keyFingerprint = await readDataKeyFingerprint(datadir);
   const lastTransaction = await readBackupCommitStamp(config, parseGtidSet(gtids), begunAt);
@@ -148,6 +149,7 @@ async function copyAndStore(work: BackupAttempt): Promise<BackupManifest> {
     endedAt: new Date().toISOString(),
     ...stored,
     options,
+    dataOptions,
     ...(keyFingerprint && { closedBy: keyFingerprint }),
     ...(lastTransaction && { lastTransaction }),
   };

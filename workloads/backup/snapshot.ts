@@ -34,16 +34,16 @@ async function verifyAndRecord({
 }: BackupAttempt<SnapshotJobConfig>): Promise<BackupManifest> {
   const { progress, signal } = dependencies;
   const begunAt = new Date().toISOString();
-  // Only the version and data format options are needed, and they are the same on every member.
+  // Only the version and data options are needed, and they are the same on every member.
   const donor = await connectToCloneDonor(config, account);
   donor.close();
-  const { version, options } = donor;
+  const { version, options, dataOptions } = donor;
   progress.startPhase("checking");
   const mysqld = buildJobMysqldConfig(config, signal, progress);
   const datadir = getVolumeDatadir(config.scratch);
-  await runCrashRecovery(mysqld, datadir, { options });
+  await runCrashRecovery(mysqld, datadir, { options: dataOptions });
   const opened = await verifyCopiedData(
-    { mysqld, datadir, options: { ...options, ...NON_DURABLE_MYSQLD_OPTIONS } },
+    { mysqld, datadir, options: { ...dataOptions, ...NON_DURABLE_MYSQLD_OPTIONS } },
     config.takenOf,
   );
   const gtids = formatGtidSet(await addNoOpTransactionGtids(config, parseGtidSet(opened.gtids)));
@@ -63,6 +63,7 @@ async function verifyAndRecord({
     storedBytes: 0,
     parts: [],
     options,
+    dataOptions,
     ...(keyFingerprint && { closedBy: keyFingerprint }),
     ...(lastTransaction && { lastTransaction }),
   };

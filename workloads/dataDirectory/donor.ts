@@ -6,21 +6,19 @@ import { createConnection, type Connection, type RowDataPacket } from "mysql2/pr
 import type { BackupJobConfig } from "../../api/wire/backups";
 import { getErrorMessage } from "../../utils/errorMessage";
 import { extractPatchVersion } from "../../api/mysql/versions";
-import type { DataFormatOption } from "../repository/catalog/options";
 import type { JobMysqldOptions } from "../job/mysqld";
 import type { ReplicationCredentials } from "../job/credentials";
+import {
+  DATA_FORMAT_DEFAULTS,
+  parseDataOptions,
+  SHOW_DATA_OPTIONS,
+  type DataOptions,
+} from "../../api/mysql/dataOptions";
 
 const CONNECT_TIMEOUT_MS = 10_000;
 const PING_INTERVAL_MS = 2_000;
 /** Long enough for a busy server. A failed server closes the connection or never responds. */
 const PING_TIMEOUT_MS = 15_000;
-
-/** MySQL's defaults for the options that must match the donor's in order to read its data. */
-const DATA_FORMAT_DEFAULTS: Readonly<Record<DataFormatOption, string>> = {
-  lower_case_table_names: "0",
-  innodb_page_size: "16384",
-  innodb_data_file_path: "ibdata1:12M:autoextend",
-};
 
 /** CLONE requires these options to match on both servers, although the data does not depend on them. */
 const MATCHING_OPTIONS = ["character_set_server", "collation_server", "character_set_filesystem"] as const;
@@ -28,6 +26,7 @@ const MATCHING_OPTIONS = ["character_set_server", "collation_server", "character
 export interface CloneDonor {
   readonly version: string;
   readonly options: JobMysqldOptions;
+  readonly dataOptions: DataOptions;
   /** Further options that the recipient must share with the donor. */
   readonly matchingOptions: JobMysqldOptions;
   /** The donor's plugin libraries, all of which CLONE requires on the recipient. */
@@ -73,22 +72,21 @@ export async function connectToCloneDonor(
   }
 }
 
-type DonorSettings = Pick<CloneDonor, "version" | "options" | "matchingOptions" | "plugins">;
+type DonorSettings = Pick<CloneDonor, "version" | "options" | "dataOptions" | "matchingOptions" | "plugins">;
 
 async function readDonorSettings(connection: Connection): Promise<DonorSettings> {
-  const names = Object.keys(DATA_FORMAT_DEFAULTS) as DataFormatOption[];
-  const columns = [...names, ...MATCHING_OPTIONS].map((name) => `@@GLOBAL.${name} ${name}`).join(", ");
+  const [variables] = await connection.query<RowDataPacket[]>(SHOW_DATA_OPTIONS);
+  const dataOptions = parseDataOptions(variables);
+  const columns = MATCHING_OPTIONS.map((name) => `@@GLOBAL.${name} ${name}`).join(", ");
   const [[row]] = await connection.query<RowDataPacket[]>(`SELECT VERSION() version, ${columns}`);
   const [plugins] = await connection.query<RowDataPacket[]>(
     "SELECT DISTINCT plugin_library file FROM information_schema.plugins WHERE plugin_status = 'ACTIVE' AND plugin_library IS NOT NULL",
   );
-  const getValue = (name: string): string => String(row?.[name]);
-  const toOptions = (all: readonly string[]): JobMysqldOptions =>
-    Object.fromEntries(all.map((name) => [name, getValue(name)]));
   return {
     version: extractPatchVersion(String(row?.["version"])) ?? String(row?.["version"]),
-    options: toOptions(names.filter((name) => getValue(name) !== DATA_FORMAT_DEFAULTS[name])),
-    matchingOptions: toOptions(MATCHING_OPTIONS),
+    options: Object.fromEntries(Object.entries(dataOptions).filter(([name]) => name in DATA_FORMAT_DEFAULTS)),
+    dataOptions,
+    matchingOptions: Object.fromEntries(MATCHING_OPTIONS.map((name) => [name, String(row?.[name])])),
     plugins: plugins.map((plugin) => String(plugin["file"])),
   };
 }

@@ -7,14 +7,20 @@ import { dirname } from "node:path";
 import type { RestoredDataMarker } from "../../api/wire/backups";
 import { fsyncPath } from "../../utils/fsyncPath";
 import { isDirectoryEmptyOrMissing, type RestoreDestination } from "./target";
+import type { JobProgressTracker } from "../job/progress";
 
 /** Returns the temporary location, whose contents always count as incomplete. */
 export const getPartialDatadir = ({ datadir }: RestoreDestination): string => `${datadir}.restoring`;
 
-/** Returns the marker of a restore that an earlier attempt completed, if any. */
-export async function readRestoreMarker(target: RestoreDestination): Promise<RestoredDataMarker | undefined> {
+/** Returns the marker of a restore that an earlier attempt completed, if any, and repeats its warnings. */
+export async function readRestoreMarker(
+  target: RestoreDestination,
+  progress?: JobProgressTracker,
+): Promise<RestoredDataMarker | undefined> {
   await finishInterrupted(target);
-  return readMarker(target.markerPath);
+  const marker = await readMarker(target.markerPath);
+  for (const warning of marker?.warnings ?? []) progress?.warn?.(warning);
+  return marker;
 }
 
 /** Turns the partial directory into the data directory. It is safe to interrupt at any point. */

@@ -38,7 +38,10 @@ import type { BackupJobDependencies } from "../job/dependencies";
 /** A failover interrupts a load, which then starts again. */
 const MAX_LOAD_ATTEMPTS = 5;
 
-type RestoredSource = Pick<PhysicalRestoreResult, "path" | "gtids" | "restoredTo" | "manifest">;
+type RestoredSource = Pick<
+  PhysicalRestoreResult,
+  "path" | "gtids" | "restoredTo" | "manifest" | "dataOptions"
+>;
 
 /** Loads the databases unless an earlier attempt has done so. A failure leaves no staged databases behind. */
 export async function stageRestoredDatabases(
@@ -63,9 +66,10 @@ export async function stageRestoredDatabases(
   });
   const restored = await restoreEntireBackup(config, dependencies);
   // The newest backup or position may have moved on since an earlier Job loaded the databases.
-  if (loaded) return { ...(loaded.origin ?? restored), manifest: restored.manifest };
+  if (loaded)
+    return { ...(loaded.origin ?? restored), manifest: restored.manifest, dataOptions: restored.dataOptions };
   const mysqld = buildJobMysqldConfig(config, dependencies.signal);
-  const options = { ...restored.manifest.options, ...NON_DURABLE_MYSQLD_OPTIONS, max_allowed_packet: "1G" };
+  const options = { ...restored.dataOptions, ...NON_DURABLE_MYSQLD_OPTIONS, max_allowed_packet: "1G" };
   const { server } = await startDumpSourceServer(mysqld, resolveRestoreDestination(config).datadir, options);
   try {
     await loadStagedDatabases(server, address, { config, selection, dependencies, restored });
@@ -82,8 +86,8 @@ export async function restoreEntireBackup(
 ): Promise<RestoredSource> {
   const found = await findLogicalBackup(config, dependencies);
   if (!found) return restorePhysicalBackup(config, dependencies);
-  const { gtids } = await restoreLogicalBackup(found, config, dependencies);
-  return { path: found.path, gtids, manifest: { ...found.manifest, format: 1 } };
+  const { gtids, dataOptions } = await restoreLogicalBackup(found, config, dependencies);
+  return { path: found.path, gtids, dataOptions, manifest: { ...found.manifest, format: 1 } };
 }
 
 interface LoadContext {

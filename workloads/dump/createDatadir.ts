@@ -6,12 +6,10 @@ import { randomUUID } from "node:crypto";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { quoteString } from "../../api/mysql/quote";
 import {
   DISABLED_STORAGE_ENGINES,
   REGISTER_HASHING_COMPONENT,
   CREATE_INTERNAL_TABLES,
-  DEFAULT_SQL_MODE,
 } from "../../api/mysql/initialData";
 import { parseGtidSet, formatGtidSet, type GtidText } from "../../api/mysql/gtid";
 import { POD_ENV } from "../../api/wire/paths";
@@ -75,7 +73,13 @@ export async function createDatadirFromSql(
     await removeDatadirEntries(partial, (name) => !isIncludedInBackup(name));
     for (const { name } of await listDataDirectory(partial)) await fsyncPath(join(partial, name));
     await fsyncPath(partial);
-    await commitRestoredDatadir(target, { path, clusterId, gtids, accounts: listAccounts?.() });
+    await commitRestoredDatadir(target, {
+      path,
+      clusterId,
+      gtids,
+      accounts: listAccounts?.(),
+      warnings: serverOptions.mysqld.progress?.warnings,
+    });
     return gtids;
   } finally {
     await rm(partial, { recursive: true, force: true });
@@ -90,24 +94,18 @@ export async function withEmptyServer<T>(
 ): Promise<T> {
   const asLoader = { ...mysqld, account: { user: SQL_LOADER_ACCOUNT, password: "" } };
   await initialise(asLoader, datadir, { options, initStatements });
-  // Only a running server can resolve a named time zone.
-  const { default_time_zone: zone, ...others } = options;
   const server = await JobMysqld.start(asLoader, datadir, {
-    ...MODES,
-    ...others,
+    ...options,
     ...BULK_LOAD_OPTIONS,
     ...buildMemoryOptions(),
   });
   try {
-    if (zone !== undefined) await server.query(`SET GLOBAL time_zone=${quoteString(zone)}`);
     return await work(server);
   } finally {
     await server.kill();
   }
 }
 
-/** The default of every cluster, which its spec may override. */
-const MODES: JobMysqldOptions = { sql_mode: DEFAULT_SQL_MODE };
 /** Initialisation needs only these options, and some others would make it fail. */
 const INITIALISATION_OPTIONS = /^(innodb_\w+|lower_case_table_names)$/;
 

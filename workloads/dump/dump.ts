@@ -54,17 +54,17 @@ export async function readDumpManifest(
 
 async function copyAndDump(work: BackupAttempt<DumpJobConfig>): Promise<DumpManifest> {
   const { config, dependencies, datadir } = work;
-  const { mysqld, begunAt, dataAt, version, options } = await cloneBackupSource(work);
+  const { mysqld, begunAt, dataAt, version, options, dataOptions } = await cloneBackupSource(work);
   const { gtids, schemaScripts, files, administrators, lostDefiners } = await dumpCopy(work, {
     mysqld,
-    options,
+    options: dataOptions,
   });
   dependencies.progress.startPhase("checking");
   const { scratch: scratchFolder, clients } = config;
   await rm(datadir, { recursive: true, force: true });
   await verifyDumpSchema(schemaScripts, {
     mysqld,
-    options,
+    options: dataOptions,
     scratchFolder,
     lostDefiners,
     clients,
@@ -83,6 +83,7 @@ async function copyAndDump(work: BackupAttempt<DumpJobConfig>): Promise<DumpMani
     dataBytes: files.reduce((sum, { bytes }) => sum + bytes, 0),
     storedBytes: parts.reduce((sum, { bytes }) => sum + bytes, 0),
     options,
+    dataOptions,
     parts,
     administrators,
     lostDefiners,

@@ -26,6 +26,12 @@ import { StatementRejectedError } from "../../lib/sqlDump/client";
 import { loadDumpInParallel, type LocalMysqlClientConfig } from "./parallelLoad";
 import { PARALLEL_LOAD_OPTIONS, SQL_LOADER_ACCOUNT, createDatadirFromSql } from "./createDatadir";
 import type { BackupJobDependencies } from "../job/dependencies";
+import { getBackupDataOptions } from "../repository/catalog/options";
+import {
+  DATA_FORMAT_DEFAULTS,
+  FULL_TEXT_OPTION_DEFAULTS,
+  type DataOptions,
+} from "../../api/mysql/dataOptions";
 
 export interface StoredLogicalBackup {
   readonly path: string;
@@ -34,6 +40,8 @@ export interface StoredLogicalBackup {
 
 export interface LogicalRestoreResult {
   readonly gtids: GtidText;
+  /** The options with which the data was loaded. */
+  readonly dataOptions: DataOptions;
   /** The user accounts, as user@host. */
   readonly accounts?: readonly string[];
 }
@@ -60,13 +68,14 @@ export async function restoreLogicalBackup(
   const key = await readBackupKey(config.key);
   verifyManifestSignature(path, manifest, key);
   const target = resolveRestoreDestination(config);
-  const done = await readRestoreMarker(target);
-  if (done?.path === path) return { gtids: done.gtids, accounts: done.accounts };
+  const dataOptions = selectLoadOptions(manifest, config.options);
+  const done = await readRestoreMarker(target, dependencies.progress);
+  if (done?.path === path) return { gtids: done.gtids, accounts: done.accounts, dataOptions };
   await assertVolumeEmpty(config.data);
   await assertBackupPartsStored(dependencies.store, path, manifest);
-  const mysqld = buildJobMysqldConfig(config, dependencies.signal);
+  const mysqld = buildJobMysqldConfig(config, dependencies.signal, dependencies.progress);
   const options = {
-    ...(config.options ?? manifest.options),
+    ...dataOptions,
     ...LENIENT_SCHEMA_OPTIONS,
     ...PARALLEL_LOAD_OPTIONS,
   };
@@ -97,7 +106,22 @@ export async function restoreLogicalBackup(
     accounts = await listRestoredUserAccounts(server);
     if (config.follows === true) for (const one of buildReplicaStatements(manifest)) await server.query(one);
   });
-  return { gtids, accounts };
+  return { gtids, accounts, dataOptions };
+}
+
+/**
+ * Generated values and grants keep their meaning only under the source's options. The file format and the
+ * full-text indexes must suit the cluster that will use them.
+ */
+function selectLoadOptions(manifest: DumpManifest, target: DataOptions | undefined): DataOptions {
+  const source = getBackupDataOptions(manifest, target);
+  if (target === undefined) return source;
+  const isFromTarget = (name: string): boolean =>
+    name in DATA_FORMAT_DEFAULTS || name in FULL_TEXT_OPTION_DEFAULTS;
+  return Object.fromEntries([
+    ...Object.entries(source).filter(([name]) => !isFromTarget(name)),
+    ...Object.entries(target).filter(([name]) => isFromTarget(name)),
+  ]);
 }
 
 /**

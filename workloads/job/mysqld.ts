@@ -19,6 +19,10 @@ import { buildEncryptionOptions } from "../../lib/keyring/options";
 import { isDatadirEncrypted } from "../../lib/keyring/volume";
 import { createIoActivityProbe, waitWhileActive } from "./activity";
 import type { JobProgressTracker } from "./progress";
+import { isDataOption } from "../../api/mysql/dataOptions";
+import { DEFAULT_SQL_MODE } from "../../api/mysql/initialData";
+import { quoteString } from "../../api/mysql/quote";
+import { buildTimeZoneStatements, SELECT_ANY_TIME_ZONE } from "../../api/mysql/timeZones";
 
 export interface JobMysqldConfig {
   /** mysqld and its leading arguments. */
@@ -161,6 +165,10 @@ export class JobMysqld {
     this.signal = signal;
     this.account = account;
     this.sessions = createPool({ socketPath: this.socket, ...account, connectionLimit: 3 });
+    // The Job's statements must mean the same under a source's sql_mode, such as NO_BACKSLASH_ESCAPES.
+    this.sessions.pool.on("connection", (session) => {
+      session.query(`SET SESSION sql_mode='${DEFAULT_SQL_MODE}'`, () => undefined);
+    });
     this.exitStatus = new Promise((resolve) => {
       // Aborting a running process also emits "error", before the process has exited.
       child.on("error", (error) => (child.pid === undefined ? resolve(error.message) : undefined));
@@ -193,6 +201,30 @@ export class JobMysqld {
     datadir: string,
     options: JobMysqldOptions,
   ): Promise<JobMysqld> {
+    const server = await JobMysqld.startProcess(config, datadir, options);
+    const { default_time_zone: zone } = options;
+    try {
+      if (zone !== undefined) await server.setTimeZone(zone);
+      return server;
+    } catch (error) {
+      await server.kill();
+      throw error;
+    }
+  }
+
+  /** The data may be older than the contents of its time zone tables, which an agent loads without logging them. */
+  private async setTimeZone(zone: string): Promise<void> {
+    if ((await this.query(SELECT_ANY_TIME_ZONE)).length === 0)
+      for (const statement of buildTimeZoneStatements()) await this.query(statement);
+    // The pool has only one session so far.
+    await this.query(`SET GLOBAL time_zone=${quoteString(zone)}, SESSION time_zone=${quoteString(zone)}`);
+  }
+
+  private static async startProcess(
+    config: JobMysqldConfig,
+    datadir: string,
+    options: JobMysqldOptions,
+  ): Promise<JobMysqld> {
     let server = await JobMysqld.spawn(config, datadir, options);
     for (const size of FALLBACK_POOL_SIZES) {
       if (await server.waitUntilReady(config.startIdleMs ?? START_IDLE_MS)) return server;
@@ -219,6 +251,7 @@ export class JobMysqld {
     const all = {
       ...LOW_MEMORY_OPTIONS,
       ...ISOLATION_OPTIONS,
+      sql_mode: DEFAULT_SQL_MODE,
       ...options,
       ...SESSION_TIMEOUT_OPTIONS,
       ...keyringOptions,
@@ -226,7 +259,11 @@ export class JobMysqld {
       tmpdir: runDirectory,
       socket: join(runDirectory, "s"),
     };
-    const args = Object.entries(all).map(([name, value]) => `--${name.replaceAll("_", "-")}=${value}`);
+    const args = Object.entries(all)
+      // Only a running server can resolve a named time zone.
+      .filter(([name]) => name !== "default_time_zone")
+      // A data option may come from another series.
+      .map(([name, value]) => `--${isDataOption(name) ? "loose-" : ""}${name.replaceAll("_", "-")}=${value}`);
     const fixedArgs = [`--pid-file=${join(runDirectory, "pid")}`, "--log-error-verbosity=1"];
     const child = spawn(file, [...leading, "--no-defaults", ...args, ...fixedArgs], {
       stdio: ["ignore", "ignore", "pipe"],

@@ -18,6 +18,9 @@ export interface JobProgressTracker {
   setBytes(bytes: number, totalBytes?: number): void;
   /** Describes the current step of the phase for users. */
   describeStep?(part: string): void;
+  /** Adds complete sentences to the warnings in the Job's result. They name objects, and never row values. */
+  warn?(message: string): void;
+  readonly warnings?: readonly string[];
 }
 
 const REPORT_INTERVAL_MS = 2_000;
@@ -36,6 +39,7 @@ export interface JobStallDetection {
 }
 
 export class JobProgressReporter implements JobProgressTracker {
+  readonly warnings: string[] = [];
   private currentProgress: Omit<JobProgress, "bytesPerSecond"> = {
     phase: "starting",
     bytes: 0,
@@ -66,6 +70,12 @@ export class JobProgressReporter implements JobProgressTracker {
 
   describeStep(part: string): void {
     this.currentProgress = { ...this.currentProgress, part };
+  }
+
+  warn(message: string): void {
+    if (this.warnings.includes(message)) return;
+    this.warnings.push(message);
+    console.error(`Warning: ${message}`);
   }
 
   close(): void {

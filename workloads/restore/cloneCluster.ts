@@ -56,10 +56,10 @@ export async function cloneCluster(
     const input = { mysqld, config: { ...config, scratch }, account, donor, progress };
     await cloneIntoDirectory(partial, input).finally(() => donor.close());
     progress.startPhase("checking");
-    const { gtids, accounts } = await inspectDataDirectory(mysqld, partial, donor.options);
+    const { gtids, accounts } = await inspectDataDirectory(mysqld, partial, donor.dataOptions);
     // A marked replica is never the donor. A primary may be marked, and another site's marks cannot be read.
     if (config.source.serves === "primary")
-      await markCorruptTablespaces({ mysqld, datadir: partial, options: donor.options });
+      await markCorruptTablespaces({ mysqld, datadir: partial, options: donor.dataOptions });
     await assertCommitted(config, gtids, dependencies.signal);
     await commitRestoredDatadir(target, { path, clusterId, gtids, accounts });
     return { path, gtids, accounts };

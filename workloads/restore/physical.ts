@@ -30,9 +30,13 @@ import {
 } from "../dataDirectory/target";
 import type { BackupJobDependencies } from "../job/dependencies";
 import { restoreSnapshotData } from "../dataDirectory/snapshotVolume";
+import { getBackupDataOptions } from "../repository/catalog/options";
+import type { DataOptions } from "../../api/mysql/dataOptions";
 
 export interface PhysicalRestoreResult extends StoredPhysicalBackup {
   readonly gtids: GtidText;
+  /** The source's options at the restored point in time. */
+  readonly dataOptions: DataOptions;
   /** For a point-in-time recovery, the commit time of the last transaction. */
   readonly restoredTo?: string;
   /** The user accounts, as user@host. */
@@ -55,7 +59,7 @@ export async function restorePhysicalBackup(
   const key = await readBackupKey(config.key);
   const target = resolveRestoreDestination(config);
   if (config.beside === true) await clearStagedRestore(target);
-  const marker = await readRestoreMarker(target);
+  const marker = await readRestoreMarker(target, dependencies.progress);
   if (marker?.asked !== undefined && marker.asked === serialiseRequest(config))
     return readEarlierResult(marker, dependencies);
   const plan = await planRestore(config, { dependencies, key });
@@ -75,6 +79,8 @@ export async function restorePhysicalBackup(
       gtids,
       restoredTo,
       accounts,
+      warnings: dependencies.progress.warnings,
+      dataOptions: plan.dataOptions,
       asked: serialiseRequest(config),
     });
     return { ...plan, accounts };
@@ -122,7 +128,7 @@ async function restoreAndVerify(
   if (plan.binlogReplay)
     await replayBinlogs(partial, { ...plan.binlogReplay, mysqld, dependencies, throttle });
   dependencies.progress.startPhase("checking");
-  const { gtids, accounts } = await inspectDataDirectory(mysqld, partial, plan.manifest.options);
+  const { gtids, accounts } = await inspectDataDirectory(mysqld, partial, plan.dataOptions);
   if (gtids !== plan.gtids)
     throw new Error(
       `the restored data contains ${gtids || "no transactions"}, but it should contain ${plan.gtids}`,
@@ -145,7 +151,11 @@ async function restoreBaseData(partial: string, plan: RestorePlan, work: Restore
     return restoreSnapshotData(
       partial,
       { data, snapshot },
-      { mysqld, manifest, progress: dependencies.progress },
+      {
+        mysqld,
+        manifest: { ...manifest, options: getBackupDataOptions(manifest, config.options) },
+        progress: dependencies.progress,
+      },
     );
   await mkdir(partial, { mode: 0o750 });
   const throttle = createByteRateLimiter(config.bytesPerSecond, dependencies.signal);
@@ -167,7 +177,8 @@ async function readEarlierResult(
   const manifest = await readBackupManifest(store, path);
   if (manifest === undefined)
     throw new Error(`the data was restored, but backup ${path} has since been deleted`);
-  return { path, manifest, gtids, accounts, ...(restoredTo !== undefined && { restoredTo }) };
+  const { dataOptions = manifest.options } = marker;
+  return { path, manifest, gtids, accounts, dataOptions, ...(restoredTo !== undefined && { restoredTo }) };
 }
 
 async function planRestore(
@@ -179,13 +190,22 @@ async function planRestore(
     const serverVersion = await readMysqldBinaryVersion(buildJobMysqldConfig(config, signal));
     const binlogReplay = await planBinlogReplay(config, { store, key, signal, serverVersion });
     const { base, gtids, restoredTo } = binlogReplay.plan;
-    const restorePlan = { ...base, binlogReplay, gtids: formatGtidSet(gtids) };
+    const restorePlan = {
+      ...base,
+      binlogReplay,
+      dataOptions: getBackupDataOptions(base.manifest, config.options),
+      gtids: formatGtidSet(gtids),
+    };
     return { ...restorePlan, ...(restoredTo !== undefined && { restoredTo }) };
   }
   const found = await findBackupToRestore(store, config);
   const { path, manifest } = found;
   verifyManifestSignature(path, manifest, key);
-  return { ...found, gtids: formatGtidSet(parseGtidSet(manifest.gtids)) };
+  return {
+    ...found,
+    dataOptions: getBackupDataOptions(manifest, config.options),
+    gtids: formatGtidSet(parseGtidSet(manifest.gtids)),
+  };
 }
 
 async function assertSuitable(

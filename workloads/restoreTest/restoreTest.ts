@@ -14,12 +14,12 @@ export async function runRestoreTest(
 ): Promise<RestoreTestResult> {
   const { progress, signal } = dependencies;
   const startedMs = performance.now();
-  const { manifest, restoredTo } = await restoreEntireBackup(config, dependencies);
+  const { dataOptions, restoredTo } = await restoreEntireBackup(config, dependencies);
   const recoverySeconds = Math.ceil((performance.now() - startedMs) / 1_000);
   const copy = {
     mysqld: buildJobMysqldConfig(config, signal, progress),
     datadir: resolveRestoreDestination(config).datadir,
-    options: manifest.options,
+    options: dataOptions,
   };
   const fault =
     (await checkPages(copy)) ?? (config.assertion && (await runSqlAssertion(copy, config.assertion)));

@@ -39,7 +39,7 @@ import {
   type ConditionFinding,
 } from "../../core/reconciler/statusFacts";
 import { bootstrapFirstVolume, getBootstrapError, type BootstrapPlanLookup } from "./firstVolume";
-import { selectSchemaAffectingOptions } from "./sqlOptions";
+import { selectDataOptions } from "../../../api/mysql/dataOptions";
 
 const SQL_MOUNT_PATH = "/etc/porpoise/sql";
 
@@ -94,7 +94,7 @@ async function planMigration(context: ReconcileContext): Promise<BootstrapPlanLo
     ...(isOnce && { isOnce }),
     ...(source.checkOnly === true && { checkOnly: true }),
     data: POD_PATHS.data,
-    options: selectSchemaAffectingOptions(observed.options ?? {}),
+    options: selectDataOptions(observed.options ?? {}),
   };
   return {
     command: JOB_COMMAND.migrate,
@@ -126,7 +126,7 @@ async function planSqlJob(context: ReconcileContext, initSpec: InitSpec): Promis
   const config: InitJobConfig = {
     ...(resolvedStore && { store: buildStoreConfig(resolvedStore.location) }),
     data: POD_PATHS.data,
-    options: selectSchemaAffectingOptions(observed.options ?? {}),
+    options: selectDataOptions(observed.options ?? {}),
     // A Secret that the user created before the cluster may specify different names.
     database: decodeSecretValue(app, "database"),
     owner: decodeSecretValue(app, "username"),

@@ -42,7 +42,7 @@ import {
   type BootstrapJobPlan,
   type BootstrapPlanLookup,
 } from "./firstVolume";
-import { selectSchemaAffectingOptions } from "./sqlOptions";
+import { selectDataOptions } from "../../../api/mysql/dataOptions";
 
 /** Runs before the instances reconciler, because no instance may be created during the restore. */
 export const bootstrapRestoreReconciler: Reconciler = {
@@ -103,7 +103,7 @@ async function planSnapshotJob(context: ReconcileContext, name: string): Promise
   const config: AdoptSnapshotConfig = {
     snapshot: name,
     data: POD_PATHS.data,
-    options: selectSchemaAffectingOptions(observed.options ?? {}),
+    options: selectDataOptions(observed.options ?? {}),
   };
   const declaredAccounts = await listManagedAccounts(context);
   return {
@@ -140,7 +140,7 @@ async function planRestoreJob(
     store: buildStoreConfig(resolvedStore.location),
     path,
     data: POD_PATHS.data,
-    options: selectSchemaAffectingOptions(observed.options ?? {}),
+    options: selectDataOptions(observed.options ?? {}),
     ...(to && { to }),
     ...(skipGtids !== undefined && { skipGtids }),
     ...locateBackupEncryptionKey(cluster),
@@ -205,7 +205,7 @@ async function listManagedAccounts({ kube, name, namespace }: ReconcileContext):
 
 /** Describes the restored point in time, its GTID set and the unmanaged accounts that can log in. */
 function describeOutcome(
-  { path, gtids, restoredTo, dataAt, endedAt, accounts: all = [] }: SuccessfulJobResult,
+  { path, gtids, restoredTo, dataAt, endedAt, warnings, accounts: all = [] }: SuccessfulJobResult,
   {
     location,
     backup,
@@ -225,6 +225,7 @@ function describeOutcome(
     ...(restoredTo !== undefined && { to: restoredTo }),
     ...(gtids !== undefined && { gtid: gtids }),
     ...(accounts.length > 0 && { accounts }),
+    ...(warnings && { warnings }),
   };
   const held = gtids === undefined ? "" : ` Executed GTID set: ${gtids === "" ? "empty" : gtids}.`;
   const origin = backup === undefined ? location : `${backup} from ${location}`;

@@ -265,9 +265,9 @@ async function recordCompletion(
     ...(outcome && { [ANNOTATION.restoredData]: outcome.claimAnnotation }),
   };
   await kube.patch(getDataClaimRef(context.namespace, target.instance), { metadata: { annotations } });
-  if (!outcome) return;
-  const event = { reason: "Succeeded", message: outcome.message } as const;
-  await recordKubeEvents({ kube, log }, cluster, [event], now);
+  const warnings = (result.warnings ?? []).map((message) => ({ reason: "RestoreWarning", message }) as const);
+  const success = outcome ? [{ reason: "Succeeded", message: outcome.message } as const] : [];
+  await recordKubeEvents({ kube, log }, cluster, [...success, ...warnings], now);
 }
 
 /** Returns whether the claim never bound, and its class or size has since been corrected in the spec. */

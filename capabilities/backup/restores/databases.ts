@@ -29,6 +29,7 @@ import { emitRecordEvent, writeRecordStatus } from "../../core/records/store";
 import type { ReconcileContext } from "../../core/reconciler/context";
 import { runDatabaseSwapStep, removeDatabaseSwapJob, checkDatabaseSwapStep } from "./databaseSwapJob";
 import {
+  emitRestoreWarnings,
   finishRestore,
   listPreRestoreDatabases,
   recordRestoreWait,
@@ -91,8 +92,9 @@ async function continueLoading({ context, store }: RestoreContext, restore: MySQ
     restore,
     progress.kind === "failed"
       ? buildAbandonedDatabaseRestoreStatus(restore, progress.cause, now)
-      : buildPreparedRestoreStatus({ ...restore.status, phase: "Preparing" }, progress.restoredTo),
+      : buildPreparedRestoreStatus({ ...restore.status, phase: "Preparing" }, progress),
   );
+  if (progress.kind === "done") await emitRestoreWarnings(store, restore, progress.warnings);
   await removeRestoreJob(context, restore);
 }
 

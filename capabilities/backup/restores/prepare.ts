@@ -50,7 +50,7 @@ export type RestorePreparationState =
       /** The Job is blocked by something that may not resolve automatically. */
       readonly isBlocked?: true;
     }
-  | { readonly kind: "done"; readonly restoredTo: string }
+  | { readonly kind: "done"; readonly restoredTo: string; readonly warnings?: readonly string[] }
   | { readonly kind: "failed"; readonly cause: string };
 
 export const getRestoreJobRef = (
@@ -136,8 +136,8 @@ async function monitorJob(
   const { jobState, pods } = await observeJob<SuccessfulJobResult>(kube, job, { jobRef: input, now });
   if (jobState.kind === "failed") return { kind: "failed", cause: jobState.cause };
   if (jobState.kind === "done") {
-    const { restoredTo, begunAt } = jobState.result;
-    return { kind: "done", restoredTo: restoredTo ?? begunAt };
+    const { restoredTo, begunAt, warnings } = jobState.result;
+    return { kind: "done", restoredTo: restoredTo ?? begunAt, warnings };
   }
   if (jobState.kind === "running") {
     if (!jobState.progress) await grantProgressReporting(kube, job, { input, pods });

@@ -32,7 +32,13 @@ import {
   isDatabaseRestore,
   cleanUpDeletedDatabaseRestore,
 } from "./databases";
-import { finishRestore, recordRestoreWait, recordRestoreProgress, releaseDeletedRestore } from "./report";
+import {
+  emitRestoreWarnings,
+  finishRestore,
+  recordRestoreWait,
+  recordRestoreProgress,
+  releaseDeletedRestore,
+} from "./report";
 import {
   isRestoreInProgress,
   isRestoreAwaitingCleanup,
@@ -161,8 +167,9 @@ async function continuePreparing({ context, store }: RestoreContext, restore: My
   await writeRecordStatus(
     store,
     restore,
-    buildPreparedRestoreStatus({ ...status, phase: "Preparing" }, progress.restoredTo),
+    buildPreparedRestoreStatus({ ...status, phase: "Preparing" }, progress),
   );
+  await emitRestoreWarnings(store, restore, progress.warnings);
   await removeRestoreJob(context, restore);
 }
 

@@ -42,6 +42,14 @@ export async function recordRestoreProgress(
     await emitRecordEvent(store, restore, "Refused", message);
 }
 
+export async function emitRestoreWarnings(
+  store: RestoreRecordStore,
+  restore: MySQLRestore,
+  warnings: readonly string[] = [],
+): Promise<void> {
+  for (const warning of warnings) await emitRecordEvent(store, restore, "RestoreWarning", warning);
+}
+
 /** Records the final status, emits an event and stops tracking the restore. */
 export async function finishRestore(
   store: RestoreRecordStore,

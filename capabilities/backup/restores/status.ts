@@ -78,8 +78,12 @@ export function buildStartedRestoreStatus(
 /** The restored data is complete but not in use yet. */
 export const buildPreparedRestoreStatus = (
   status: MySQLRestoreStatus,
-  restoredTo: string,
-): MySQLRestoreStatus => ({ ...status, restoredTo: restoredTo.slice(0, 1_024) });
+  { restoredTo, warnings }: { readonly restoredTo: string; readonly warnings?: readonly string[] },
+): MySQLRestoreStatus => ({
+  ...status,
+  restoredTo: restoredTo.slice(0, 1_024),
+  ...(warnings && { warnings }),
+});
 
 /** From this status on, only a member with the new `clusterId` may become the primary. */
 export function buildSwappingRestoreStatus(

@@ -34,6 +34,8 @@ export interface ResourceAction<T extends KubeObject> extends CompletionWaitOpti
   /** Objects that are created after `object`. The action does not wait for them. */
   readonly dependents?: readonly KubeObject[];
   readonly cancelCommand: string;
+  /** Returns the warnings to print after success. */
+  readonly listWarnings?: (object: T) => readonly string[] | undefined;
   /** Returns the next steps to print after success. */
   readonly listNextSteps?: (object: T) => readonly string[];
 }
@@ -64,6 +66,7 @@ export async function createResourceAndWait<T extends KubeObject>(
   });
   if (!ended) return CLI_EXIT_CODES.interrupted;
   const last = ended.finalObject ?? action.object;
+  for (const warning of action.listWarnings?.(last) ?? []) output.printNotice(`Warning: ${warning}`);
   output.show(last, () => [ended.result, ...(action.listNextSteps?.(last) ?? [])]);
   return CLI_EXIT_CODES.done;
 }

@@ -156,6 +156,7 @@ async function restoreIntoNewCluster(call: RestoreCall, object: MySQLCluster): P
     object,
     getProgress: getClusterCreationProgress,
     cancelCommand: formatKubectlDelete(object.kind, object.metadata),
+    listWarnings: ({ status }) => status?.restored?.warnings,
     listNextSteps: () => [`To check the data, run: kubectl porpoise sql ${name} -n ${namespace}`],
   });
 }
@@ -203,6 +204,7 @@ async function restoreInPlace(
     object,
     getProgress: getRestoreProgress,
     cancelCommand: formatKubectlDelete(object.kind, object.metadata),
+    listWarnings: ({ status }) => status?.warnings,
     listNextSteps: ({ spec, status = {} }) =>
       into === undefined
         ? [

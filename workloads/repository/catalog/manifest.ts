@@ -3,7 +3,7 @@ import type { BackupPart, DumpManifest, BackupManifest } from "../../../api/wire
 import { isGtidSetText } from "../../../api/mysql/gtid";
 import { isJsonObject } from "../../../utils/isJsonObject";
 import { formatBackupPartName, formatChangesPartName, formatHashesPartName } from "./layout";
-import { validateManifestOptions } from "./options";
+import { isOptionalDataOptions, validateManifestOptions } from "./options";
 import { tryParseJson } from "../../../utils/tryParseJson";
 
 export class InvalidManifestError extends Error {}
@@ -152,6 +152,7 @@ const FIELDS: readonly (readonly [
   ["base", isOptionalBaseReference, "the name and sha256 of a backup in the same folder"],
   ["fullBecause", isOptionalFallback, "reason and message"],
   ["options", isJsonObject, "a map of mysqld options"],
+  ["dataOptions", isOptionalDataOptions, "a map of mysqld options"],
   ["encrypted", isOptionalEncryptionInfo, "cipher aes-256-ctr, keyId and mac"],
   ["closedBy", isOptionalKeyFingerprint, "salt and keyId"],
   ["path", isOptionalPath, "a path"],

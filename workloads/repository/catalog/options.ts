@@ -2,9 +2,11 @@
  * The mysqld options that a manifest may set. Anyone with write access to a store can edit the manifest of an
  * unencrypted backup, and other options would let them load a library or run statements in the restore Job.
  */
+import { DATA_FORMAT_DEFAULTS, selectDataOptions, type DataOptions } from "../../../api/mysql/dataOptions";
+import type { BackupManifest } from "../../../api/wire/backups";
+import { isJsonObject } from "../../../utils/isJsonObject";
 
-/** Options that define the on-disk format. mysqld cannot open the data with different values. */
-export type DataFormatOption = "lower_case_table_names" | "innodb_page_size" | "innodb_data_file_path";
+type DataFormatOption = keyof typeof DATA_FORMAT_DEFAULTS;
 
 /** `ibdata1:12M:autoextend:max:10G` */
 const DATA_FILE = /^[^:;]+:\d+[KMG]?(:autoextend(:max:\d+[KMG]?)?)?$/i;
@@ -30,4 +32,21 @@ export function validateManifestOptions(options: Readonly<Record<string, unknown
       return `${JSON.stringify(value)} is not a valid value for the mysqld option ${name}`;
   }
   return undefined;
+}
+
+export const isOptionalDataOptions = (value: unknown): boolean =>
+  value === undefined ||
+  (isJsonObject(value) && Object.values(value).every((one) => typeof one === "string"));
+
+/**
+ * Returns the options under which a backup's data was written. Other recorded names are ignored, because a later
+ * release may record more.
+ * @param assumed the target cluster's options, which stand in if the backup has no record
+ */
+export function getBackupDataOptions(
+  { options, dataOptions }: Pick<BackupManifest, "options" | "dataOptions">,
+  assumed: DataOptions = {},
+): DataOptions {
+  const recorded = Object.entries(selectDataOptions(dataOptions ?? assumed));
+  return { ...Object.fromEntries(recorded.filter(([name]) => !(name in DATA_FORMAT_DEFAULTS))), ...options };
 }
