@@ -33,6 +33,23 @@ export function readMappedTableName(event: Buffer): string {
   return `${db}.${name}`;
 }
 
+/** The flags of a row event follow the table ID. */
+export const ROW_FLAGS_AT = EVENT_HEADER_BYTES + 6;
+/** The length of the prefix of a row event that includes its flags. */
+export const ROW_EVENT_HEADER_BYTES = ROW_FLAGS_AT + 2;
+
+export const ROW_FLAG = {
+  endsStatement: 0x1,
+  noForeignKeys: 0x2,
+  noUniqueKeys: 0x4,
+  /** Since MySQL 9.6, the server rather than InnoDB executes foreign key cascades, and logs their changes. */
+  cascadesLogged: 0x10,
+} as const;
+
+/** True if foreign keys may have changed other rows without logging them. The row event starts at `at`. */
+export const mayHaveUnloggedCascades = (bytes: Buffer, at = 0): boolean =>
+  (bytes.readUInt16LE(at + ROW_FLAGS_AT) & (ROW_FLAG.noForeignKeys | ROW_FLAG.cascadesLogged)) === 0;
+
 const POST_HEADER_BYTES = 13;
 export const EVENT_CHECKSUM_BYTES = 4;
 

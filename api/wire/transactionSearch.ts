@@ -55,6 +55,8 @@ export interface FoundTransaction {
   readonly changes: readonly TransactionChange[];
   /** The text of the first statement, without its comments and string literals. */
   readonly statement?: string;
+  /** Foreign keys may have changed further tables. MySQL logs such changes only since 9.6. */
+  readonly mayHideCascades?: true;
   /** The archive's timeline, if it is not the current one. */
   readonly formerTimeline?: number;
 }

@@ -8,7 +8,7 @@ import type {
 import type { LoggedStatement } from "./statements";
 
 /** The agents write to this database regularly. */
-const INTERNAL_DATABASE = "porpoise";
+export const INTERNAL_DATABASE = "porpoise";
 
 /** Names are compared without case, because a statement may use any case with lower_case_table_names. */
 const isSameName = (one: string, other = ""): boolean => one.toLowerCase() === other.toLowerCase();

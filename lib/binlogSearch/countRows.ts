@@ -1,5 +1,6 @@
 /**
- * Counts the rows of a row event by skipping their values, so a row of any size needs no memory.
+ * Counts the rows of a row event and reads their keys. Other values are skipped, so a row of any size needs no
+ * memory.
  *
  * Source: MySQL internals, "Rows_event", and binary logs of MySQL 9.7.4.
  */
@@ -49,7 +50,44 @@ function readImageColumns(window: ByteWindow, length: number, columns: readonly 
   return bitmaps.map((at) => columns.filter((_, column) => isSet(prefix, at, column)));
 }
 
-export class RowCounter {
+export interface RowKeyListener {
+  /** The positions of the key's columns, from 0. */
+  readonly positions: readonly number[];
+  /** Receives the key of each row image as Latin-1 text, or undefined if the log lacks a part of it. */
+  onKey(key: string | undefined): void;
+}
+
+/** InnoDB indexes at most 3,072 bytes of a value. */
+const MAX_KEY_VALUE_BYTES = MAX_LENGTH_BYTES + 3_072;
+
+/** The minimal image after an update lacks unchanged columns, which keep their values from the image before. */
+class RowKey {
+  readonly values: Map<MappedColumn | undefined, string | undefined>;
+
+  constructor(
+    columns: readonly MappedColumn[],
+    private readonly listener: RowKeyListener,
+  ) {
+    this.values = new Map(listener.positions.map((position) => [columns[position], undefined]));
+  }
+
+  report(): void {
+    const values = [...this.values.values()];
+    this.listener.onKey(values.includes(undefined) ? undefined : values.join(""));
+  }
+}
+
+interface RowImage {
+  readonly image: readonly MappedColumn[];
+  /** The stream offset after the event's last row. */
+  readonly end: number;
+  readonly key: RowKey | undefined;
+}
+
+/** Returns the number of bytes to buffer at the start of each value. */
+const getLookAheadBytes = (key: RowKey | undefined): number => (key ? MAX_KEY_VALUE_BYTES : MAX_LENGTH_BYTES);
+
+export class RowReader {
   /** A copy of the NULL bitmap of the current image, because the window moves on. */
   private readonly nullBitmap: Buffer;
   private readonly jsonColumns: number;
@@ -63,11 +101,12 @@ export class RowCounter {
    * The window is at the event's header, and `end` is the stream offset after its last row.
    * @throws Error if the event is malformed
    */
-  async count(window: ByteWindow, end: number): Promise<number> {
+  async count(window: ByteWindow, end: number, listener?: RowKeyListener): Promise<number> {
     const prefixBytes = Math.min(end - window.offset, MAX_PREFIX_BYTES);
     if (!window.has(prefixBytes)) await window.require(prefixBytes);
     const isPartial = window.buffer[window.position + 4] === BINLOG_EVENT.partialUpdate;
     const images = readImageColumns(window, prefixBytes, this.columns);
+    const key = listener && new RowKey(this.columns, listener);
     let rows = 0;
     // A minimal image can be empty, but every event has at least one row.
     do {
@@ -76,11 +115,13 @@ export class RowCounter {
         if (isPartial && image === images[1]) await this.skipValueOptions(window);
         const nullBytes = getBitmapBytes(image.length);
         if (!window.has(nullBytes)) await window.require(nullBytes);
-        for (let at = 0; at < nullBytes; at += 1) this.nullBitmap[at] = window.buffer[window.position++] ?? 0;
-        for (let next = this.skipValues(window, image, 0, end); next < image.length;) {
-          await window.require(Math.min(MAX_LENGTH_BYTES, end - window.offset));
-          next = this.skipValues(window, image, next, end);
+        this.readNullBitmap(window, nullBytes);
+        const row = { image, end, key };
+        for (let next = this.readValues(window, row, 0); next < image.length;) {
+          await window.require(Math.min(getLookAheadBytes(key), end - window.offset));
+          next = this.readValues(window, row, next);
         }
+        key?.report();
       }
       if (window.offset > end || (window.offset === start && start < end)) throw createMismatchError();
       rows += 1;
@@ -88,14 +129,23 @@ export class RowCounter {
     return rows;
   }
 
-  /** Skips values for as long as their lengths are buffered. @returns the index of the next column */
-  private skipValues(window: ByteWindow, image: readonly MappedColumn[], from: number, end: number): number {
+  private readNullBitmap(window: ByteWindow, bytes: number): void {
+    for (let at = 0; at < bytes; at += 1) this.nullBitmap[at] = window.buffer[window.position++] ?? 0;
+  }
+
+  /** Reads values for as long as enough bytes are buffered. @returns the index of the next column */
+  private readValues(window: ByteWindow, { image, end, key }: RowImage, from: number): number {
+    const lookAhead = getLookAheadBytes(key);
     for (let index = from; index < image.length; index += 1) {
       if (isSet(this.nullBitmap, 0, index)) continue;
       const left = end - window.offset;
       if (left < 0) throw createMismatchError();
-      if (!window.has(Math.min(MAX_LENGTH_BYTES, left))) return index;
-      window.position += (image[index] as MappedColumn).readLength(window.buffer, window.position);
+      if (!window.has(Math.min(lookAhead, left))) return index;
+      const column = image[index] as MappedColumn;
+      const length = column.readLength(window.buffer, window.position);
+      if (key?.values.has(column))
+        key.values.set(column, window.peek(Math.min(length, lookAhead, left)).toString("latin1"));
+      window.position += length;
     }
     return image.length;
   }

@@ -14,15 +14,22 @@ export interface LoggedStatement {
 const MAX_TEXT_LENGTH = 1_000;
 const BEGIN = Buffer.from("BEGIN");
 
-/** `event` has no checksum, and may be cut short. Returns undefined for a transaction control statement. */
-export function describeQueryEvent(event: Buffer): LoggedStatement | undefined {
+/** `event` has no checksum, and may be cut short. Returns undefined for BEGIN. */
+export function decodeQueryEvent(event: Buffer): { sql: string; isUnicode: boolean } | undefined {
   const bytes = event.subarray(findQueryTextOffset(event));
   if (bytes.equals(BEGIN)) return undefined;
   // The text is in the client's character set. Only its last character can have been cut.
   const isUnicode = [0, 1, 2, 3].some(
     (cut) => isUtf8(bytes.subarray(0, bytes.length - cut)) && (cut === 0 || bytes.length > MAX_TEXT_LENGTH),
   );
-  const sql = bytes.toString(isUnicode ? "utf8" : "latin1");
+  return { sql: bytes.toString(isUnicode ? "utf8" : "latin1"), isUnicode };
+}
+
+/** Returns undefined for a transaction control statement. */
+export function describeQueryEvent(event: Buffer): LoggedStatement | undefined {
+  const decoded = decodeQueryEvent(event);
+  if (!decoded) return undefined;
+  const { sql, isUnicode } = decoded;
   const changes = listChanges(sql, readQueryDatabase(event));
   return (
     changes && { changes, text: redactStatement(sql, { isUnicode, hasAnsiQuotes: hasAnsiQuotes(event) }) }

@@ -3,8 +3,14 @@
  * the rows are reversed.
  */
 import { crc32 } from "node:zlib";
-import { BINLOG_EVENT, EVENT_HEADER_BYTES } from "../../../api/mysql/binlog";
-import { EVENT_CHECKSUM_BYTES, readMappedTableName } from "../../../api/mysql/events";
+import { BINLOG_EVENT } from "../../../api/mysql/binlog";
+import {
+  EVENT_CHECKSUM_BYTES,
+  readMappedTableName,
+  ROW_EVENT_HEADER_BYTES,
+  ROW_FLAG,
+  ROW_FLAGS_AT,
+} from "../../../api/mysql/events";
 import {
   parseTableMapColumns,
   readPackedInteger,
@@ -15,23 +21,7 @@ import {
 /** The transactions cannot be rolled back, and nothing was changed. The message is a complete clause. */
 export class RollbackImpossibleError extends Error {}
 
-/** The flags follow the table ID. */
-const FLAGS_AT = EVENT_HEADER_BYTES + 6;
-const EXTRA_AT = FLAGS_AT + 2;
-/** The length of the prefix of a row event that includes its flags. */
-export const ROW_EVENT_HEADER_BYTES = EXTRA_AT;
-
-const FLAG = {
-  endsStatement: 0x1,
-  noForeignKeys: 0x2,
-  noUniqueKeys: 0x4,
-  /** Since MySQL 9.6, the server rather than InnoDB executes foreign key cascades, and logs their changes. */
-  cascadesLogged: 0x10,
-} as const;
-
-/** True if foreign keys may have changed other rows without logging them. */
-export const mayHaveUnloggedCascades = (event: Buffer): boolean =>
-  (event.readUInt16LE(FLAGS_AT) & (FLAG.noForeignKeys | FLAG.cascadesLogged)) === 0;
+const EXTRA_AT = ROW_EVENT_HEADER_BYTES;
 
 const INVERSE_TYPE: Readonly<Record<number, number>> = {
   [BINLOG_EVENT.insert]: BINLOG_EVENT.delete,
@@ -72,8 +62,8 @@ export function invertRowEvent(event: Buffer, map: Buffer): Buffer {
   const opposite = Buffer.concat([...parts, Buffer.alloc(EVENT_CHECKSUM_BYTES)]);
   opposite.writeUInt8(INVERSE_TYPE[type] ?? type, 4);
   opposite.writeUInt32LE(opposite.length, 9);
-  const flags = event.readUInt16LE(FLAGS_AT) & ~FLAG.noUniqueKeys;
-  opposite.writeUInt16LE(flags | FLAG.endsStatement | FLAG.noForeignKeys, FLAGS_AT);
+  const flags = event.readUInt16LE(ROW_FLAGS_AT) & ~ROW_FLAG.noUniqueKeys;
+  opposite.writeUInt16LE(flags | ROW_FLAG.endsStatement | ROW_FLAG.noForeignKeys, ROW_FLAGS_AT);
   const end = opposite.length - EVENT_CHECKSUM_BYTES;
   opposite.writeUInt32LE(crc32(opposite.subarray(0, end)), end);
   return opposite;

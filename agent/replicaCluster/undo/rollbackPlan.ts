@@ -16,6 +16,8 @@ import {
   readMappedTableName,
   readQueryText,
   type InternalAccountNames,
+  mayHaveUnloggedCascades,
+  ROW_EVENT_HEADER_BYTES,
 } from "../../../api/mysql/events";
 import { parseGtidSet, type GtidSet } from "../../../api/mysql/gtid";
 import type { BinlogKeyLookup } from "../../binlog/encrypted";
@@ -23,7 +25,7 @@ import { areHarmlessStatements } from "../../binlog/harmlessStatements";
 import type { BinlogRange } from "../../binlog/locate";
 import { openBinlogReader } from "../../binlog/scan";
 import type { SqlRow } from "../../mysqld/connections/session";
-import { isRowEventType, mayHaveUnloggedCascades, ROW_EVENT_HEADER_BYTES } from "./invertRowEvent";
+import { isRowEventType } from "./invertRowEvent";
 
 export interface RowChangeEvent extends BinlogRange {
   readonly tableMap: Buffer;
