@@ -21,5 +21,8 @@ test("LocksGranted gives the command while a session blocks others, and the clus
   expect((await report({ waiting: 1, description: "a row lock" }))?.message).toContain(
     "porpoise sessions shop",
   );
+  expect((await report({ waiting: 1, description: "table a\n\u001b[8m" }))?.message).toContain(
+    "table a��[8m.",
+  );
   expect((await report(undefined))?.status).toBeUndefined();
 });

@@ -1,5 +1,6 @@
 /** Derives LocksGranted from the agents' reports. */
 import { formatCount } from "../../../utils/formatCount";
+import { toPlainText } from "../../../utils/plainText";
 import {
   falseCondition,
   type ClusterStatusContext,
@@ -19,7 +20,7 @@ export function buildRootBlockerConditions({
       killableId === undefined
         ? `To list the sessions, run: kubectl porpoise sessions ${target}`
         : `To end it, run: kubectl porpoise kill ${target} --id=${killableId}`;
-    return `On ${name}, ${formatCount(waiting, "session is", "sessions are")} queued behind ${description}. ${action}`;
+    return `On ${name}, ${formatCount(waiting, "session is", "sessions are")} queued behind ${toPlainText(description)}. ${action}`;
   });
   return messages.length === 0
     ? []

@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
@@ -268,9 +269,23 @@ const ddl = (
 
 test.each<[string, TransactionChange[], string]>([
   [
-    "changes in two databases",
+    "two tables with the same name",
     [DELETE, { ...DELETE, kind: "update" }, { ...DELETE, database: "b" }],
-    "--table=shop.orders --into=shop_recovered",
+    "--into=shop-recovered",
+  ],
+  [
+    "a cascade into tables that the search excluded",
+    [
+      { kind: "delete", database: "shop", table: "items", excluded: true },
+      { kind: "update", database: "help", table: "tickets", excluded: true },
+      DELETE,
+    ],
+    "--table=shop.orders --table=shop.items --table=help.tickets --into=shop_recovered",
+  ],
+  [
+    "more tables than a restore accepts",
+    Array.from({ length: 101 }, (_, at) => ddl(`t${at}`)),
+    "--into=shop-recovered",
   ],
   ["DROP TABLE", [ddl("a", "dropped"), ddl("b", "dropped", "c")], "--table=shop.a --table=c.b"],
   ["DROP DATABASE", [ddl(undefined, "dropped")], "--database=shop"],
@@ -300,4 +315,30 @@ test("a table name cannot add a line or a colour to the list", () => {
     buildTransaction(7, { changes: [{ ...DELETE, table: "a\n\u001b[8mb" }] }),
   );
   expect(line).toContain("delete shop.a��[8mb (30000 rows)");
+});
+
+test("the restore command is one printable line, and a shell still passes the table's exact name", () => {
+  const table = "a'\n\u001b[8m\u202eb";
+  const cluster = { name: "shop", namespace: "retail", connection: {} };
+  const command = formatRestoreCommand(buildTransaction(7, { changes: [ddl(table, "dropped")] }), cluster);
+  expect(command).toMatch(/^[ -~]+$/);
+  expect(execFileSync("bash", ["-c", `printf '%s|' ${command}`], { encoding: "utf8" })).toContain(
+    `|--table=shop.${table}|`,
+  );
+});
+
+test.each<[string, Partial<FoundTransaction>, RegExp]>([
+  [
+    "a table's former name",
+    { changes: [{ ...ddl("old"), excluded: true }, ddl("orders", "created")] },
+    /earlier changes, add --table=shop.old\n.* --table=shop.old --into=shop_recovered/s,
+  ],
+  [
+    "cascades that the server did not log",
+    { mayHideCascades: true },
+    /Add --table for each table that refers/,
+  ],
+])("the command points out %s", async (_, fields, notice) => {
+  outputs["shop-2-0"] = holding(1, 6_000, { type: "transaction", transaction: buildTransaction(7, fields) });
+  expect((await run("--table=shop.orders")).err).toMatch(notice);
 });

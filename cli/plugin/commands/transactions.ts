@@ -9,6 +9,7 @@ import { getLocalTimeZone } from "../restore/target";
 import { parseTransactionFilter } from "../transactions/filter";
 import {
   buildTransactionRecord,
+  describeFormerNames,
   formatRestoreCommand,
   formatTransactionLine,
   TRANSACTION_HEADER,
@@ -44,6 +45,9 @@ const FLAGS = {
     help: "List only transactions whose matching changes have at least this many rows.",
   },
 } as const satisfies FlagDefinitions;
+
+const HIDDEN_CASCADES_NOTICE =
+  "This server does not log the changes that foreign keys make. Add --table for each table that refers to these tables, directly or indirectly, with CASCADE or SET NULL.";
 
 export const transactionsCommand = defineCommand({
   name: "transactions",
@@ -81,10 +85,12 @@ kubectl porpoise transactions shop --since="yesterday 23:00" --until="yesterday 
     const search = new ClusterSearch(call, cluster, filter);
     let count = 0;
     let last: FoundTransaction | undefined;
+    const renames = new Set<string>();
     for await (const transaction of search.run()) {
       if (!isText) output.stream(buildTransactionRecord(transaction, formatRestore(transaction)), "");
       else
         output.printLines([...(count === 0 ? [TRANSACTION_HEADER] : []), formatTransactionLine(transaction)]);
+      for (const line of describeFormerNames(transaction)) renames.add(line);
       count += 1;
       last = transaction;
       await host.out.drain?.();
@@ -92,10 +98,11 @@ kubectl porpoise transactions shop --since="yesterday 23:00" --until="yesterday 
     if (host.signal.aborted) return;
 
     const summary = `Found ${formatCount(count, "transaction")} after reading ${formatQuantity(search.bytes)} of binary logs.`;
-    for (const line of [summary, ...search.coverage.describeLimits()]) output.printNotice(line);
+    for (const line of [summary, ...search.coverage.describeLimits(), ...renames]) output.printNotice(line);
     if (last && isText) {
       output.printNotice(`To recover the data from before transaction ${last.gtid}, run:`);
       output.printNotice(`  ${formatRestore(last)}`);
+      if (last.mayHideCascades) output.printNotice(HIDDEN_CASCADES_NOTICE);
     }
     if (search.hasFailures) throw new CliError("the list may be incomplete; see the warnings above");
   },

@@ -1,6 +1,7 @@
 /** Formats sessions for the plugin and the console. Pure. */
 import type { Session, SessionList } from "../../../api/wire/sessions";
 import { formatCount } from "../../../utils/formatCount";
+import { toPlainText } from "../../../utils/plainText";
 import { formatTextTable } from "../framework/output";
 import { formatShortDuration } from "../framework/times";
 
@@ -11,8 +12,7 @@ export const DIGEST_PREFIX_LENGTH = 8;
 const MAX_WAITERS_PER_BLOCKER = 5;
 const MAX_INDENT = 10;
 
-/** Any client chooses these texts, so even colour codes and bidirectional overrides are replaced. */
-const toPlainLine = (text: string): string => text.replace(/\s+/g, " ").replace(/[\p{Cc}\p{Cf}]/gu, "�");
+const toPlainLine = (text: string): string => toPlainText(text.replace(/\s+/g, " "));
 
 const indent = (depth: number): string =>
   depth === 0 ? "" : `${"   ".repeat(Math.min(depth, MAX_INDENT) - 1)}└─ `;

@@ -1,5 +1,6 @@
 import type { StatementCost, StatementExample } from "../../../api/wire/statements";
-import { sanitiseForTerminal, formatTextTable, truncateLine, type TextColouriser } from "../framework/output";
+import { toPlainText } from "../../../utils/plainText";
+import { formatTextTable, truncateLine, type TextColouriser } from "../framework/output";
 import { formatQueryTime, formatInteger } from "./statistics";
 import { DIGEST_PREFIX_LENGTH } from "../sessions/table";
 
@@ -28,7 +29,7 @@ export function formatQueryTable({
     formatInteger(one.rowsExamined / one.count),
     formatInteger(one.errors),
     one.digest.slice(0, DIGEST_PREFIX_LENGTH),
-    sanitiseForTerminal(one.text.replace(/\s+/g, " ")),
+    toPlainText(one.text.replace(/\s+/g, " ")),
   ]);
   const [head = "", ...lines] = formatTextTable([HEAD, ...rows]);
   return [colourise("dim", head), ...lines.map((line) => truncateLine(line, columns))];
@@ -40,7 +41,7 @@ export function formatQueryDetails(
 ): string[] {
   const figures = [
     ["Digest", cost.digest],
-    ["Database", cost.database ?? "none selected"],
+    ["Database", toPlainText(cost.database ?? "none selected")],
     ["Calls", formatInteger(cost.count)],
     [
       "Time",
@@ -50,9 +51,7 @@ export function formatQueryDetails(
     ["Errors", formatInteger(cost.errors)],
   ];
   const indented = (text: string): string[] =>
-    sanitiseForTerminal(text)
-      .split("\n")
-      .map((line) => `  ${line}`);
+    text.split("\n").map((line) => `  ${toPlainText(line.replace(/\s/g, " "))}`);
   return [
     ...formatTextTable(figures),
     ...["", "Statement", ...indented(cost.text)],

@@ -3,6 +3,7 @@ import { isReservedDatabase } from "../../../api/kinds/reservedNames";
 import { formatTableName } from "../../../api/mysql/tableName";
 import type { FoundTransaction, TransactionChange } from "../../../api/wire/transactionSearch";
 import { formatCount } from "../../../utils/formatCount";
+import { toPlainText, UNPRINTABLE_CHARACTERS } from "../../../utils/plainText";
 import type { NamespacedName } from "../actions/names";
 import { formatUtcTimestamp } from "../framework/times";
 import { formatRfc3339Time } from "../restore/parseTime";
@@ -12,14 +13,13 @@ const GTID_WIDTH = 45;
 const TIME_WIDTH = "2026-11-21 09:41:07Z".length;
 const MAX_LISTED_CHANGES = 10;
 const MAX_DATABASE_NAME_LENGTH = 64;
+/** The limit of `spec.tables` in a MySQLRestore. */
+const MAX_RESTORED_TABLES = 100;
 
 const formatRow = (time: string, gtid: string, changes: string): string =>
   [time.padEnd(TIME_WIDTH), gtid.padEnd(GTID_WIDTH), changes].join("   ");
 
 export const TRANSACTION_HEADER = formatRow("TIME", "GTID", "CHANGES");
-
-/** Names can contain line breaks and colour codes, with which a user could forge or hide a line. */
-const removeControlCharacters = (text: string): string => text.replace(/\p{Cc}/gu, "�");
 
 function formatRowChange({ kind, database = "", table = "", rows }: TransactionChange): string {
   const count = rows === undefined ? "" : ` (${formatCount(rows, "row")})`;
@@ -40,7 +40,7 @@ export function formatTransactionLine(transaction: FoundTransaction): string {
   ];
   const timeline = formerTimeline === undefined ? "" : `[timeline ${formerTimeline}] `;
   const time = formatUtcTimestamp(committedMicros / 1_000);
-  return removeControlCharacters(formatRow(time, gtid, timeline + parts.join(", ")));
+  return toPlainText(formatRow(time, gtid, timeline + parts.join(", ")));
 }
 
 const formatMicros = (micros: number): string =>
@@ -56,8 +56,29 @@ export const buildTransactionRecord = (
   restore: string,
 ): object => ({ time: formatMicros(committedMicros), ...transaction, restore });
 
-const quoteForShell = (text: string): string =>
-  /^[\w.:@/-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+/** Unprintable characters are written as $'\x0a', so that the command is one visible line and still works. */
+function quoteForShell(text: string): string {
+  if (/^[\w.:@/-]+$/.test(text)) return text;
+  const escape = (character: string): string =>
+    `'$'${encodeURIComponent(character).replaceAll("%", "\\x")}''`;
+  return `'${text.replaceAll("'", "'\\''").replace(UNPRINTABLE_CHARACTERS, escape)}'`;
+}
+
+const formatChangedTable = ({ database = "", table = "" }: TransactionChange): string =>
+  formatTableName({ database, name: table });
+
+/** Returns the tables outside the filter that the transaction renamed, if it gave a table a name in the filter. */
+function listFormerNames(changes: readonly TransactionChange[]): TransactionChange[] {
+  if (!changes.some(({ effect, excluded }) => effect === "created" && !excluded)) return [];
+  return changes.filter(({ kind, effect, excluded }) => kind === "ddl" && effect === undefined && excluded);
+}
+
+/** A search by name misses what happened to a table before it was renamed. */
+export const describeFormerNames = ({ changes }: FoundTransaction): string[] =>
+  listFormerNames(changes).map(
+    (change) =>
+      `A listed transaction renamed a table. To list its earlier changes, add --table=${quoteForShell(formatChangedTable(change))}`,
+  );
 
 export interface RestoreCommandContext extends NamespacedName {
   /** The flags that selected the Kubernetes cluster, if the user gave any. */
@@ -82,9 +103,13 @@ export function formatRestoreCommand(transaction: FoundTransaction, cluster: Res
 /** Returns undefined if only a new cluster can show the earlier state, as for a view or an account. */
 function selectRestoreScope(changes: readonly TransactionChange[]): [string, string][] | undefined {
   const created = changes.filter(({ effect }) => effect === "created");
-  const damaged = changes.filter(
-    ({ excluded, database, table }) =>
-      excluded !== true &&
+  // A cascade or a trigger also destroys rows in tables that the user did not search for.
+  const damaged = [
+    ...changes.filter(({ excluded }) => !excluded),
+    ...changes.filter(({ excluded, kind }) => excluded && (kind === "update" || kind === "delete")),
+    ...listFormerNames(changes),
+  ].filter(
+    ({ database, table }) =>
       database !== undefined &&
       !isReservedDatabase(database) &&
       !created.some((change) => change.database === database && change.table === table),
@@ -92,12 +117,14 @@ function selectRestoreScope(changes: readonly TransactionChange[]): [string, str
   const [{ database, table, effect } = {} as Partial<TransactionChange>] = damaged;
   if (database === undefined) return undefined;
   if (table === undefined) return effect === "dropped" ? [["database", database]] : undefined;
-  // A copy holds the tables of one database, because their names could otherwise collide.
-  const names = damaged
-    .filter((change) => effect === "dropped" || change.database === database)
-    .map((change) => formatTableName({ database: change.database ?? "", name: change.table ?? "" }));
-  const tables = [...new Set(names)].map((name): [string, string] => ["table", name]);
+  const tables = [...new Set(damaged.map(formatChangedTable))].map((name): [string, string] => [
+    "table",
+    name,
+  ]);
+  if (tables.length > MAX_RESTORED_TABLES) return undefined;
+  if (effect === "dropped") return tables;
+  // The copies share one database, so their names must differ.
+  if (new Set(damaged.map((change) => change.table)).size < tables.length) return undefined;
   const suffix = "_recovered";
-  const copy = database.slice(0, MAX_DATABASE_NAME_LENGTH - suffix.length) + suffix;
-  return effect === "dropped" ? tables : [...tables, ["into", copy]];
+  return [...tables, ["into", database.slice(0, MAX_DATABASE_NAME_LENGTH - suffix.length) + suffix]];
 }

@@ -6,6 +6,7 @@ import { formatQuantity } from "../../../api/kinds/quantity";
 import { formatGtidSet } from "../../../api/mysql/gtid";
 import type { FoundTransaction, SearchRequest, TransactionFilter } from "../../../api/wire/transactionSearch";
 import type { Pod } from "../../../lib/kube/objects";
+import { toPlainText } from "../../../utils/plainText";
 import { ProgressLine } from "../actions/progressLine";
 import type { CommandInvocation, StreamingProcess } from "../framework/command";
 import { CLI_EXIT_CODES, CliError, toCliError } from "../framework/errors";
@@ -159,6 +160,6 @@ export class ClusterSearch {
     // Ctrl-C also ends kubectl, which is not a problem to report.
     if (this.call.host.signal.aborted) return;
     this.clearProgress();
-    this.progress.printLine(`warning: ${message}`);
+    this.progress.printLine(`warning: ${toPlainText(message)}`);
   }
 }
