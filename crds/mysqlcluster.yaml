@@ -1962,7 +1962,7 @@ spec:
                               }
                             latest:
                               type: boolean
-                              description: Recovers all archived transactions.
+                              description: Recovers everything that the primary has committed when the restore starts. If the primary is unreachable or the archive does not catch up within two minutes, recovers all archived transactions and warns.
                               x-kubernetes-validations:
                                 [
                                   {
@@ -1975,8 +1975,11 @@ spec:
                             type: string,
                             minLength: 1,
                             maxLength: 4096,
-                            description: "Transactions to skip during replay, such as uuid:23 or uuid:23-25,uuid:40.",
+                            description: "Transactions to skip during replay, such as uuid:23 or uuid:23-25,uuid:40. The restore fails if a later transaction writes the same rows, or relies on a skipped change of columns. Dependencies through reads cannot be detected.",
                           }
+                        acceptSkipConflicts:
+                          type: boolean
+                          description: Replays transactions that conflict with skipGtids, and warns instead of failing. The restored rows may be wrong.
                     clone:
                       type: object
                       description: Copies the data once from another MySQLCluster or from an external server.

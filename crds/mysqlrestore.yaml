@@ -91,6 +91,9 @@ spec:
                 - rule: has(self.skipGtids) == has(oldSelf.skipGtids) && (!has(self.skipGtids) || self.skipGtids == oldSelf.skipGtids)
                   fieldPath: .skipGtids
                   message: "spec.skipGtids: cannot be changed after creation. Create a new MySQLRestore."
+                - rule: has(self.acceptSkipConflicts) == has(oldSelf.acceptSkipConflicts) && (!has(self.acceptSkipConflicts) || self.acceptSkipConflicts == oldSelf.acceptSkipConflicts)
+                  fieldPath: .acceptSkipConflicts
+                  message: "spec.acceptSkipConflicts: cannot be changed after creation. Create a new MySQLRestore."
                 - rule: has(self.confirm) == has(oldSelf.confirm) && (!has(self.confirm) || self.confirm == oldSelf.confirm)
                   fieldPath: .confirm
                   message: "spec.confirm: cannot be changed after creation. Create a new MySQLRestore."
@@ -201,7 +204,7 @@ spec:
                             'spec.to.beforeGtid: must be a single GTID; got ' + self + '. Use a value such as uuid:23.'
                     latest:
                       type: boolean
-                      description: Recovers all archived transactions.
+                      description: Recovers everything that the primary has committed when the restore starts. If the primary is unreachable or the archive does not catch up within two minutes, recovers all archived transactions and warns.
                       x-kubernetes-validations:
                         - rule: self
                           message: "spec.to.latest: must be true; got false. Remove it, or set true."
@@ -240,10 +243,13 @@ spec:
                   type: string
                   minLength: 1
                   maxLength: 4096
-                  description: Transactions to skip during replay, such as uuid:23 or uuid:23-25,uuid:40. Immutable.
+                  description: Transactions to skip during replay, such as uuid:23 or uuid:23-25,uuid:40. The restore fails if a later transaction writes the same rows, or relies on a skipped change of columns. Dependencies through reads cannot be detected. Immutable.
                   x-kubernetes-validations:
                     - rule: self.matches('^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}(:([a-z_][a-z0-9_]{0,31}|[1-9][0-9]*(-[1-9][0-9]*)?))+(,[ ]?[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}(:([a-z_][a-z0-9_]{0,31}|[1-9][0-9]*(-[1-9][0-9]*)?))+)*$')
                       message: "spec.skipGtids: must be a GTID set. Use a value such as uuid:23 or uuid:23-25,uuid:40."
+                acceptSkipConflicts:
+                  type: boolean
+                  description: Replays transactions that conflict with skipGtids, and warns instead of failing. The restored rows may be wrong. Immutable.
                 confirm:
                   type: string
                   maxLength: 32

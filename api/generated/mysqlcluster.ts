@@ -820,7 +820,7 @@ export interface MySQLClusterSpecBootstrapRestoreTo {
   readonly gtid?: string;
   /** Recovers all transactions before this GTID, for example that of an accidental DELETE. */
   readonly beforeGtid?: string;
-  /** Recovers all archived transactions. */
+  /** Recovers everything that the primary has committed when the restore starts. If the primary is unreachable or the archive does not catch up within two minutes, recovers all archived transactions and warns. */
   readonly latest?: boolean;
 }
 
@@ -834,8 +834,10 @@ export interface MySQLClusterSpecBootstrapRestore {
   readonly path?: string;
   /** Point-in-time recovery target, up to which archived binary logs are replayed. Set exactly one of its fields. If unset, only the backup is restored. */
   readonly to?: MySQLClusterSpecBootstrapRestoreTo;
-  /** Transactions to skip during replay, such as uuid:23 or uuid:23-25,uuid:40. */
+  /** Transactions to skip during replay, such as uuid:23 or uuid:23-25,uuid:40. The restore fails if a later transaction writes the same rows, or relies on a skipped change of columns. Dependencies through reads cannot be detected. */
   readonly skipGtids?: string;
+  /** Replays transactions that conflict with skipGtids, and warns instead of failing. The restored rows may be wrong. */
+  readonly acceptSkipConflicts?: boolean;
 }
 
 export interface MySQLClusterSpecBootstrapCloneEndpointsItem {

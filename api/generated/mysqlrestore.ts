@@ -8,7 +8,7 @@ export interface MySQLRestoreSpecTo {
   readonly gtid?: string;
   /** Recovers all transactions before this GTID, for example that of an accidental DROP TABLE. */
   readonly beforeGtid?: string;
-  /** Recovers all archived transactions. */
+  /** Recovers everything that the primary has committed when the restore starts. If the primary is unreachable or the archive does not catch up within two minutes, recovers all archived transactions and warns. */
   readonly latest?: boolean;
 }
 
@@ -41,8 +41,10 @@ export interface MySQLRestoreSpec {
   readonly tables?: readonly MySQLRestoreSpecTablesItem[];
   /** Database that receives copies of the tables, without their triggers and foreign keys. It is created if necessary, and no existing table is replaced. Immutable. */
   readonly into?: string;
-  /** Transactions to skip during replay, such as uuid:23 or uuid:23-25,uuid:40. Immutable. */
+  /** Transactions to skip during replay, such as uuid:23 or uuid:23-25,uuid:40. The restore fails if a later transaction writes the same rows, or relies on a skipped change of columns. Dependencies through reads cannot be detected. Immutable. */
   readonly skipGtids?: string;
+  /** Replays transactions that conflict with skipGtids, and warns instead of failing. The restored rows may be wrong. Immutable. */
+  readonly acceptSkipConflicts?: boolean;
   /** Must equal the cluster's name, to confirm that the data of a running cluster will be replaced. Not required with into. Immutable. */
   readonly confirm?: string;
   /** Your decision on a finished restore. Set it in phase AwaitingConclusion, after you have checked the restored data. accept keeps the restored data and deletes the previous data. revert switches back to the previous data, and discards the writes to the restored data. With into, accept keeps the copies and revert drops them. It cannot be changed once it is set. */

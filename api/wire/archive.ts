@@ -19,6 +19,16 @@ export const ARCHIVE_FOLDER = "log";
 
 export const ARCHIVE_CHECKPOINT_FILE = "reached.json";
 
+/**
+ * The controller changes this annotation on the archiver's pod to have everything uploaded at once. The pod
+ * reads it from a downward API volume.
+ */
+export const UPLOAD_REQUEST = {
+  annotation: "porpoise.dev/upload-request",
+  directory: "/etc/porpoise/upload",
+  file: "request",
+} as const;
+
 /** Pads the number, as in `0000000042`, so that names sort in segment order. */
 export const formatSegmentNumber = (number: number): string => String(number).padStart(10, "0");
 
@@ -121,6 +131,8 @@ export interface ArchiverConfig {
   /** An empty folder for segments that have not been uploaded yet. */
   readonly scratch: string;
   readonly intervalMs: number;
+  /** Replaces the file of UPLOAD_REQUEST outside a pod. */
+  readonly uploadRequestFile?: string;
   /** The recovery window. Segments that no point in the window needs are deleted. */
   readonly keepMs: number;
 }

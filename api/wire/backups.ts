@@ -291,6 +291,13 @@ export interface RestoreJobConfig extends CommonJobConfig {
   readonly to?: RestoreTarget;
   /** Transactions that the replay leaves out. */
   readonly skipGtids?: GtidText;
+  /** Conflicts between skipped and later transactions are warnings instead of errors. */
+  readonly acceptSkipConflicts?: boolean;
+  /**
+   * When the controller asked the archiver for an upload, and what the primary had executed by then, if it was
+   * reachable. Absent in a restore test, which tests the archive as it is.
+   */
+  readonly sourcePrimary?: { readonly at: string; readonly executed?: GtidText };
   /** The mount path of the data volume to restore onto. */
   readonly data: string;
   /** Restores into POD_PATHS.prepared, alongside the live data, instead of into the data directory. */

@@ -125,6 +125,10 @@ const FIELD_READERS: Readonly<Record<string, readonly [file: string, word: strin
   "bootstrap.restore.store": ["capabilities/backup/jobs/restoreSource.ts", "store, path"],
   "bootstrap.restore.to": ["capabilities/backup/bootstrap/restore.ts", "to, skipGtids"],
   "bootstrap.restore.skipGtids": ["capabilities/backup/bootstrap/restore.ts", "to, skipGtids"],
+  "bootstrap.restore.acceptSkipConflicts": [
+    "capabilities/backup/bootstrap/restore.ts",
+    "acceptSkipConflicts",
+  ],
   "bootstrap.restore.path": ["capabilities/backup/jobs/restoreSource.ts", "store, path"],
   "backup.stores[].name": ["capabilities/backup/jobs/restoreSource.ts", "store.name === name"],
   "backup.stores[].secretName": ["capabilities/backup/jobs/stores.ts", "location.secretName"],

@@ -3,7 +3,7 @@
  * any failure it reports the error, waits, and resumes from the state in the store.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import type { ArchiverConfig } from "../../api/wire/archive";
+import { UPLOAD_REQUEST, type ArchiverConfig } from "../../api/wire/archive";
 import type { ArchiveHolds } from "../../api/wire/archiveHolds";
 import type { ArchiveState } from "../../api/wire/archiveState";
 import { getErrorMessage } from "../../utils/errorMessage";
@@ -17,6 +17,7 @@ import { ArchiveGapFiller } from "./gapFiller";
 import { ArchiveMaintenance, type ArchiveClock } from "./maintenance";
 import { BinlogSegmentStore } from "../repository/archive/segments";
 import { ArchiveSession } from "./session";
+import { watchUploadRequests } from "./uploadRequests";
 import { readPrimaryGtidSnapshot } from "../binlog/source";
 import { TransactionSpool } from "../binlog/spool";
 
@@ -85,7 +86,13 @@ class Archiver {
         startPoint = await this.continuityCheck.findStartPoint(progress.lastSegment, baseBackups);
       } while (await this.gapFiller.fill(common, maintenance.progress, startPoint));
       spool = await TransactionSpool.open(config.scratch);
-      const options = { ...common, endpoint: config, spool };
+      const { uploadRequestFile = `${UPLOAD_REQUEST.directory}/${UPLOAD_REQUEST.file}` } = config;
+      const options = {
+        ...common,
+        endpoint: config,
+        spool,
+        takeUploadRequest: watchUploadRequests(uploadRequestFile),
+      };
       session = await ArchiveSession.begin(options, maintenance.progress, startPoint);
       // A connection that has lasted since the check proves that the session reads the server that was checked.
       poller.assertSameServer(session.serverUuid);

@@ -59,6 +59,8 @@ export interface ArchiveSessionOptions {
   readonly key?: Buffer;
   /** Aborts on shutdown, after which one final segment is stored. */
   readonly signal: AbortSignal;
+  /** Returns true once for each request to upload without waiting for the interval. */
+  readonly takeUploadRequest?: () => boolean;
 }
 
 type SessionStart = Pick<ArchiveStartPoint, "archivedGtids" | "lostGtids" | "previousCommit" | "fork">;
@@ -71,6 +73,8 @@ export class ArchiveSession {
   private previousCommit: CommitStamp | undefined;
   /** Set until the first segment of a new timeline is stored. */
   private fork: ArchiveStartPoint["fork"];
+  /** Set from a request until everything that is committed has been stored, which can take several rounds. */
+  private isUploadRequested = false;
 
   private constructor(
     private readonly options: ArchiveSessionOptions,
@@ -119,8 +123,11 @@ export class ArchiveSession {
    * cannot continue
    */
   async runRound(waitMs: number): Promise<void> {
-    const { spool, endpoint } = this.options;
-    await this.receive(waitMs, () => spool.completeBytes >= MAX_SEGMENT_BYTES);
+    const { spool, endpoint, takeUploadRequest } = this.options;
+    await this.receive(waitMs, () => {
+      this.isUploadRequested ||= takeUploadRequest?.() === true;
+      return this.isUploadRequested || spool.completeBytes >= MAX_SEGMENT_BYTES;
+    });
     // A gap is stored in the first round, and even a segment without transactions needs the format
     // description.
     if (this.lostGtids.size > 0)
@@ -132,7 +139,7 @@ export class ArchiveSession {
     await this.catchUp(committed.gtids);
     const segment = await this.storeSegment(committed);
     if (this.lostGtids.size === 0 && containsGtidSet(this.archivedGtids, committed.gtids))
-      await this.writeCheckpoint(committed.serverTime, committed.gtids);
+      await this.recordCaughtUp(committed);
     else if (segment) await this.writeCheckpoint(segment.lastCommit, this.archivedGtids);
     else await this.receive(UNCOMMITTED_POLL_MS, () => false);
   }
@@ -238,6 +245,13 @@ export class ArchiveSession {
     const { lastSegment } = this.progress;
     const { key } = this.options;
     return lastSegment !== undefined && lastSegment.encrypted?.keyId !== (key && computeBackupKeyId(key));
+  }
+
+  /** A restore waits for the checkpoint, so it is stored even if nothing was committed. */
+  private async recordCaughtUp({ serverTime, gtids }: ServerGtidSnapshot): Promise<void> {
+    await this.writeCheckpoint(serverTime, gtids);
+    if (this.isUploadRequested) await this.options.segments.checkpoints.flush();
+    this.isUploadRequested = false;
   }
 
   private async writeCheckpoint(at: string, gtids: GtidSet): Promise<void> {

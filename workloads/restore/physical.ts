@@ -9,6 +9,7 @@ import { formatGtidSet, parseGtidSet, type GtidText } from "../../api/mysql/gtid
 import { verifyManifestSignature, readBackupKey } from "../repository/catalog/encryption";
 import { findRestoreIncompatibility } from "../repository/catalog/restorable";
 import { REPLAY_BATCH_BYTES, getReplayLogDirectory, replayBinlogs } from "./replay/replay";
+import { describeMissingCommits } from "./replay/archiveLag";
 import { planBinlogReplay, type PlannedBinlogReplay } from "./replay/planReplay";
 import { assertDataKeyMatches } from "../dataDirectory/encryptionKeyCheck";
 import { downloadDataDirectory } from "../repository/transfer/download";
@@ -126,7 +127,7 @@ async function restoreAndVerify(
   await restoreBaseData(partial, plan, work);
   const throttle = createByteRateLimiter(config.bytesPerSecond, dependencies.signal);
   if (plan.binlogReplay)
-    await replayBinlogs(partial, { ...plan.binlogReplay, mysqld, dependencies, throttle });
+    await replayBinlogs(partial, { ...plan.binlogReplay, mysqld, dependencies, throttle, request: config });
   dependencies.progress.startPhase("checking");
   const { gtids, accounts } = await inspectDataDirectory(mysqld, partial, plan.dataOptions);
   if (gtids !== plan.gtids)
@@ -190,6 +191,8 @@ async function planRestore(
     const serverVersion = await readMysqldBinaryVersion(buildJobMysqldConfig(config, signal));
     const binlogReplay = await planBinlogReplay(config, { store, key, signal, serverVersion });
     const { base, gtids, restoredTo } = binlogReplay.plan;
+    const missing = describeMissingCommits(config, gtids, binlogReplay.archive.lastCheckpoint);
+    if (missing !== undefined) dependencies.progress.warn?.(missing);
     const restorePlan = {
       ...base,
       binlogReplay,

@@ -1,7 +1,7 @@
 /** Builds the archiver's Deployment and RBAC objects. Pure. */
 import type { V1Deployment } from "@kubernetes/client-node";
 import { MYSQL_ADMIN_PORT, MYSQL_PORT } from "../../../api/wire/agent";
-import type { ArchiverConfig } from "../../../api/wire/archive";
+import { UPLOAD_REQUEST, type ArchiverConfig } from "../../../api/wire/archive";
 import type { ArchiveSettings } from "../../../api/kinds/archiveSettings";
 import { getBackupFolder } from "../../../api/kinds/backupFolder";
 import { buildClusterLabels } from "../../../api/kinds/labels";
@@ -10,6 +10,7 @@ import { getServiceMysqlPort } from "../../../api/plan/services";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
 import { addKeyProvider, selectKeyProvider } from "../../core/cluster/pods/keyProvider";
 import { buildPodTemplate, buildLostNodeTolerations } from "../../core/cluster/pods/pod";
+import { buildAnnotationVolumeItem, mountReadOnly } from "../../core/cluster/pods/volumes";
 import type { ControllerSettings } from "../../core/cluster/settings";
 import {
   getJobServiceAccountName,
@@ -39,6 +40,14 @@ const SAFE_TO_EVICT = { "cluster-autoscaler.kubernetes.io/safe-to-evict": "true"
 
 /** With the Kubernetes default, nothing would be archived for five minutes after a node failure. */
 const LOST_NODE_TOLERATIONS = buildLostNodeTolerations(30);
+
+const UPLOAD_REQUEST_VOLUME = mountReadOnly(
+  {
+    name: "upload-request",
+    downwardAPI: { items: [buildAnnotationVolumeItem(UPLOAD_REQUEST.file, UPLOAD_REQUEST.annotation)] },
+  },
+  UPLOAD_REQUEST.directory,
+);
 
 export interface ArchiverDeploymentInput {
   readonly cluster: DefaultedCluster;
@@ -137,7 +146,7 @@ export function buildArchiverDeployment(
         serviceAccount: { serviceAccountName: getJobServiceAccountName(command) },
         graceSeconds: GRACE_SECONDS,
         container: buildStoreOnlyContainer(command, {
-          secrets,
+          secrets: [...secrets, UPLOAD_REQUEST_VOLUME],
           folders: { scratch: BACKUP_POD_PATHS.scratch },
         }),
         ...addStoreVolumeAffinity(resolvedStore, undefined, cluster),

@@ -22,6 +22,7 @@ import { API_VERSION } from "../../../api/kinds/names";
 import { POD_PATHS } from "../../../api/wire/paths";
 import { formatStoreUrl } from "../../../api/kinds/storeLocation";
 import { locateBackupEncryptionKey, mountBackupEncryptionKey } from "../jobs/jobs";
+import { requestArchiveUpload } from "../archive/uploadRequest";
 import { buildStoreConfig } from "../jobs/stores";
 import { VOLUME_FILL_PERMISSION, BACKUP_JOB_PERMISSIONS } from "../jobs/permissions";
 import type { SuccessfulJobResult } from "../jobs/progress";
@@ -133,7 +134,7 @@ async function planRestoreJob(
     return {
       failure: `MySQLBackup ${restoreSpec.backup} contains only some databases. A replica cluster needs a backup of all databases.`,
     };
-  const { backup, to, skipGtids } = restoreSpec;
+  const { backup, to, skipGtids, acceptSkipConflicts } = restoreSpec;
   const location = formatStoreUrl(resolvedStore.location, path);
   const declaredAccounts = await listManagedAccounts(context);
   const config: RestoreJobConfig = {
@@ -143,6 +144,7 @@ async function planRestoreJob(
     options: selectDataOptions(observed.options ?? {}),
     ...(to && { to }),
     ...(skipGtids !== undefined && { skipGtids }),
+    ...(acceptSkipConflicts && { acceptSkipConflicts }),
     ...locateBackupEncryptionKey(cluster),
     ...(snapshot && { snapshot: POD_PATHS.data }),
     ...(cluster.spec.replicaOf && { follows: true }),
@@ -150,6 +152,7 @@ async function planRestoreJob(
   return {
     command: "restore",
     config,
+    prepareJob: () => requestArchiveUpload(context, config),
     resolvedStore,
     secrets: mountBackupEncryptionKey(cluster),
     contentsId: path,

@@ -39,6 +39,8 @@ import { getDataClaimRef } from "../../core/cluster/objects";
 export interface VolumeFillSource {
   readonly command: BackupJobInput["command"];
   readonly config: object;
+  /** Runs just before the Job is created, and returns further fields of its configuration. */
+  readonly prepareJob?: () => Promise<object>;
   readonly resolvedStore: ResolvedBackupStore;
   /** The volume is created from this snapshot, so the Job only has to start mysqld on the data. */
   readonly snapshot?: ReadyVolumeSnapshot;
@@ -154,7 +156,7 @@ async function startJob(
     annotations: { [ANNOTATION.generation]: target.inputsVersion },
     owner: { ...buildClusterOwnerReference(context.cluster), controller: false, blockOwnerDeletion: false },
     command,
-    config,
+    config: { ...config, ...(await source.prepareJob?.()) },
     store,
     deadlineSeconds: RESTORE_JOB_DEADLINE_SECONDS,
   };

@@ -12,7 +12,9 @@ import { buildStoreConfig } from "./stores";
 
 export function buildRestoreJobConfig(
   { cluster }: Pick<ReconcileContext, "cluster">,
-  { spec: { to, skipGtids } }: { readonly spec: Pick<RestoreJobConfig, "to" | "skipGtids"> },
+  {
+    spec: { to, skipGtids, acceptSkipConflicts },
+  }: { readonly spec: Pick<RestoreJobConfig, "to" | "skipGtids" | "acceptSkipConflicts"> },
   { resolvedStore, path, snapshot }: ResolvedRestoreSource,
 ): Omit<RestoreJobConfig, "data"> {
   const { rateLimit } = cluster.spec.backup ?? {};
@@ -23,6 +25,7 @@ export function buildRestoreJobConfig(
     ...(rateLimit !== undefined && { bytesPerSecond: parseQuantity(rateLimit) }),
     ...(to && { to }),
     ...(skipGtids !== undefined && { skipGtids }),
+    ...(acceptSkipConflicts && { acceptSkipConflicts }),
     ...(snapshot && { snapshot: SNAPSHOT_MOUNT_PATH }),
   };
 }

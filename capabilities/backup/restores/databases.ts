@@ -21,6 +21,7 @@ import {
   mountBackupEncryptionKey,
   type BackupJobInput,
 } from "../jobs/jobs";
+import { requestArchiveUpload } from "../archive/uploadRequest";
 import { scaleJobLimits } from "../jobs/resources";
 import { ensureJob } from "../jobs/launch";
 import { ensureFullStop } from "../jobs/progress";
@@ -109,6 +110,7 @@ async function createLoadJob(
   const { databases = [], tables, into } = restore.spec;
   const config: PartialRestoreConfig = {
     ...buildRestoreJobConfig(context, restore, source),
+    ...(await requestArchiveUpload(context, { to: restore.spec.to, path: source.path })),
     data: BACKUP_POD_PATHS.scratch,
     login: BACKUP_POD_PATHS.login,
     id: deriveRestoreId(restore.metadata.uid ?? ""),

@@ -22,6 +22,7 @@ import {
   type BackupJobInput,
 } from "../jobs/jobs";
 import { ensureJobDependencies, ensureJob, grantProgressReporting, readJob, removeJob } from "../jobs/launch";
+import { requestArchiveUpload } from "../archive/uploadRequest";
 import { extendJobDeadline } from "../jobs/deadline";
 import { scaleJobLimits } from "../jobs/resources";
 import { observeJob } from "../jobs/observe";
@@ -182,6 +183,7 @@ async function createJobOnMemberVolume(
   const { clonePlan } = source;
   const config = {
     ...(clonePlan?.config ?? buildRestoreJobConfig(context, restore, source)),
+    ...(await requestArchiveUpload(context, { to: restore.spec.to, path: source.path })),
     data: POD_PATHS.data,
     beside: true,
   };

@@ -1,5 +1,6 @@
 /** The commands that get a replica cluster out of a state that does not heal by itself. Pure. */
 import type { MemberStatus } from "../../../api/wire/memberStatus";
+import { toPlainText } from "../../../utils/plainText";
 import type { NamespacedClusterName } from "./siteClients";
 
 /** Returns a clause with the session that blocks replication, followed by the command that ends it. */
@@ -14,7 +15,7 @@ export function describeBlockingSession(
     killableId === undefined
       ? `Run "kubectl porpoise sessions ${target}" to list the sessions`
       : `Run "kubectl porpoise kill ${target} --id=${killableId}" to end that session`;
-  return `Replication on ${leader.name} is waiting for ${description}. ${action}`;
+  return `Replication on ${leader.name} is waiting for ${toPlainText(description)}. ${action}`;
 }
 
 /** Returns a clause that starts in lower case. */

@@ -38,6 +38,10 @@ const FLAGS = {
     multiple: true,
     help: "Do not replay this transaction or GTID set. Requires --to.",
   },
+  "accept-skip-conflicts": {
+    type: "boolean",
+    help: "Replay transactions that conflict with --skip, and warn instead of failing. Rows may be wrong.",
+  },
   backup: {
     type: "string",
     valueName: "BACKUP",
@@ -97,9 +101,11 @@ kubectl porpoise restore shop --to=14:05 --table=app.orders --into=app_recovered
 # Accept an in-place restore after checking the data
 kubectl porpoise restore shop --conclude=accept`,
   async run(call) {
-    const { conclude: conclusion, into, to, skip } = call.flags;
+    const { conclude: conclusion, into, to, skip, "accept-skip-conflicts": acceptSkipConflicts } = call.flags;
     const selection = parseRestoreSelection(call.flags);
     const skipGtids = parseSkippedGtids(skip, to);
+    if (acceptSkipConflicts && skipGtids === undefined)
+      throw createUsageError("--accept-skip-conflicts requires --skip");
     const nowMs = call.host.nowMs();
     const target = parseRecoveryTarget(to, { nowMs, zone: getLocalTimeZone(call.host.environment) });
     const cluster = await resolveClusterArgument(call, call.args[0]);
@@ -110,8 +116,11 @@ kubectl porpoise restore shop --conclude=accept`,
     call.output.printNotice(
       `Base backup: ${backup.metadata.name}, with data from ${getBackupDataTime(backup) ?? "an unknown time"}`,
     );
-    if (skipGtids !== undefined) call.output.printNotice(`Skipped transactions: ${skipGtids}`);
-    const origin = { backup: backup.metadata.name, to: target.to, skipGtids };
+    if (skipGtids !== undefined)
+      call.output.printNotice(
+        `Skipped transactions: ${skipGtids}\nThe restore checks for later writes to the same rows. It cannot detect transactions that only read the skipped changes.`,
+      );
+    const origin = { backup: backup.metadata.name, to: target.to, skipGtids, acceptSkipConflicts };
     if (into === undefined || selection.tables)
       return restoreInPlace(call, cluster, buildInPlaceRestore(cluster, { ...origin, ...selection }, nowMs));
     // Admission gives this warning for a MySQLRestore, but does not know the original of a new cluster.

@@ -21,6 +21,7 @@ export interface BackupAndRecoveryTarget {
   readonly backup: string;
   readonly to: PointInTimeTarget;
   readonly skipGtids?: string;
+  readonly acceptSkipConflicts?: boolean;
 }
 
 /** The part of the data to restore. If both lists are empty, everything is restored. */
@@ -31,10 +32,11 @@ export interface RestoreSelection {
   readonly into?: string;
 }
 
-const buildSourceFields = ({ backup, to, skipGtids }: BackupAndRecoveryTarget) => ({
+const buildSourceFields = ({ backup, to, skipGtids, acceptSkipConflicts }: BackupAndRecoveryTarget) => ({
   backup,
   ...(to && { to }),
   ...(skipGtids !== undefined && { skipGtids }),
+  ...(acceptSkipConflicts && { acceptSkipConflicts }),
 });
 
 export function buildInPlaceRestore(

@@ -24,7 +24,7 @@ export function parseRecoveryTarget(
     return { to: undefined, description: "the end of the backup (no binary logs are replayed)" };
   const text = input.trim();
   if (/^latest$/i.test(text))
-    return { to: { latest: true }, description: "the end of the binary log archive" };
+    return { to: { latest: true }, description: "the latest committed transaction" };
   const [, before, gtid] = GTID.exec(text) ?? [];
   if (gtid !== undefined)
     return before === undefined

@@ -27,7 +27,11 @@ const FIELDS: readonly (readonly [kind: string, rest: object, fields: Fields])[]
   ],
   ["MySQLRestore", { backup: "nightly" }, { tables: [[ORDERS], [{ ...ORDERS, name: "items" }]] }],
   ["MySQLRestore", { backup: "nightly", tables: [ORDERS] }, { into: ["first", "second"] }],
-  ["MySQLRestore", { backup: "nightly" }, { skipGtids: [FIRST, SECOND], confirm: ["shop", "other"] }],
+  [
+    "MySQLRestore",
+    { backup: "nightly" },
+    { skipGtids: [FIRST, SECOND], acceptSkipConflicts: [true, false], confirm: ["shop", "other"] },
+  ],
   [
     "MySQLRestore",
     { store: "main", path: "monday" },

@@ -8,7 +8,12 @@ import { mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promise
 import { join } from "node:path";
 import { formatGtidSet, type GtidSet } from "../../../api/mysql/gtid";
 import { DISABLED_STORAGE_ENGINES } from "../../../api/mysql/initialData";
-import { JobMysqld, type JobMysqldOptions, type JobMysqldConfig } from "../../job/mysqld";
+import {
+  JobMysqld,
+  type JobMysqldOptions,
+  type JobMysqldConfig,
+  type SqlQueryFunction,
+} from "../../job/mysqld";
 import { waitUntilApplied } from "./applierProgress";
 
 /** A temporary account, because the Job knows none of the passwords in the restored data. */
@@ -142,7 +147,7 @@ export class BinlogApplier {
       .slice(-files.length - 1, -1);
     await renameFiles(files, logs);
     await server.query("START REPLICA SQL_THREAD");
-    const failure = await waitUntilApplied((statement) => server.query(statement), {
+    const failure = await waitUntilApplied(this.query, {
       ...batch,
       canResume: settings === ANY_FORMAT_CHANNEL,
     });
@@ -153,6 +158,8 @@ export class BinlogApplier {
       if (name.startsWith("log.")) await rm(join(relayLogFolder, name));
     return failure;
   }
+
+  readonly query: SqlQueryFunction = (statement) => this.server.query(statement);
 
   /** Shuts down cleanly so that the data needs no recovery. */
   async stop(): Promise<void> {

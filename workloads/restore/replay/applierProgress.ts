@@ -101,6 +101,10 @@ export function evaluateApplierStatus(status: SqlResultRow, workers: readonly Sq
   const isIdle = hasReadAllLogs(status) && workers.every(({ applying }) => String(applying ?? "") === "");
   if (String(status["Replica_SQL_Running"]) === "Yes") return { isIdle };
   const worker = workers.find(({ number }) => Number(number) !== 0);
-  const failure = String(worker?.["message"] ?? status["Last_SQL_Error"] ?? "");
+  // The message becomes part of a status, which must not show the value of a key.
+  const failure = String(worker?.["message"] ?? status["Last_SQL_Error"] ?? "").replace(
+    /(Duplicate entry) '.*' (for key)/s,
+    "$1 $2",
+  );
   return { isIdle, failure: failure === "" ? "the applier stopped without an error message" : failure };
 }

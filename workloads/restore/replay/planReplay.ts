@@ -17,6 +17,7 @@ import {
 } from "../../repository/backups/storedBackups";
 import { resolveHistoryFolder } from "../../repository/backups/storedBackupsChoice";
 import type { BackupObjectStore } from "../../store/store";
+import { ARCHIVE_WAIT_MS, isArchiveBehind } from "./archiveLag";
 import {
   planPointInTimeRecovery,
   type PointInTimeRecoveryPlan,
@@ -38,11 +39,6 @@ interface StoreAccess {
   readonly serverVersion?: string;
 }
 
-/**
- * The archive lags by one interval, so a recent target may not be archived yet. The restore waits this long
- * for it.
- */
-const ARCHIVE_WAIT_MS = 120_000;
 const POLL_INTERVAL_MS = 5_000;
 
 /**
@@ -74,7 +70,7 @@ async function planWithoutSegments(
   if (path === "") throw new Error("a restore requires either a backup path or a cluster ID");
   const folder = await resolveHistoryFolder(access.store, path);
   const open = () => openBinlogArchive(access.store, folder, access.key, damaged);
-  const archive = await waitForArchive(to?.time, open, access);
+  const archive = await waitForArchive(config, open, access);
   if (archive.segmentNumbers.length === 0 && archive.lastCheckpoint === undefined)
     throw new Error(
       `the store has no archived binary logs of cluster ${folder}, so point-in-time recovery is not possible. Remove "to" to restore only a backup`,
@@ -100,19 +96,18 @@ const targetsEndOfArchive = ({ time, gtid, beforeGtid }: RestoreTarget = {}): bo
   [time, gtid, beforeGtid].every((one) => one === undefined);
 
 /**
- * Opens the archive once it has reached the target time or the wait has timed out. In the latter case,
+ * Opens the archive once it has reached the target or the wait has timed out. In the latter case,
  * planning reports how far the archive reaches.
  */
 async function waitForArchive(
-  time: string | undefined,
+  config: RestoreJobConfig,
   open: () => Promise<StoredBinlogArchive>,
   { signal }: StoreAccess,
 ): Promise<StoredBinlogArchive> {
   const begun = Date.now();
   for (;;) {
     const archive = await open();
-    const at = Date.parse(archive.lastCheckpoint?.at ?? "");
-    const isBehind = time !== undefined && Date.parse(time) > at && at > begun - ARCHIVE_WAIT_MS;
+    const isBehind = isArchiveBehind(config, archive.lastCheckpoint, begun);
     if (!isBehind || Date.now() - begun > ARCHIVE_WAIT_MS) return archive;
     await sleep(POLL_INTERVAL_MS, undefined, { signal });
   }

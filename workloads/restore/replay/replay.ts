@@ -15,6 +15,7 @@ import {
   EMPTY_GTID_SET,
   type GtidSet,
 } from "../../../api/mysql/gtid";
+import type { PartialRestoreConfig } from "../../../api/wire/restore";
 import { POD_ENV } from "../../../api/wire/paths";
 import { compareSeries, getMysqlSeriesName } from "../../../api/mysql/versions";
 import { translateDiskError } from "../../job/diskErrors";
@@ -22,7 +23,8 @@ import { readMysqldBinaryVersion, type JobMysqldConfig } from "../../job/mysqld"
 import type { ByteRateLimiter } from "../../job/rateLimiter";
 import { BinlogApplier } from "./applier";
 import type { PointInTimeRecoveryPlan } from "./plan";
-import { buildReplaySizeOptions } from "./sizing";
+import { buildReplaySizeOptions, getSkippedKeyBytes } from "./sizing";
+import { SkipCheckingApplier } from "./skip/checkingApplier";
 import type { StoredBinlogArchive } from "../../repository/archive/storedArchive";
 import type { BackupJobDependencies } from "../../job/dependencies";
 
@@ -36,6 +38,8 @@ export interface BinlogReplayOptions {
   readonly mysqld: JobMysqldConfig;
   readonly dependencies: Pick<BackupJobDependencies, "progress" | "signal">;
   readonly throttle: ByteRateLimiter;
+  /** Which tables are checked for conflicts with skipped transactions. By default, a conflict in any is an error. */
+  readonly request?: Partial<Pick<PartialRestoreConfig, "databases" | "selection" | "acceptSkipConflicts">>;
   /** Defaults to REPLAY_BATCH_BYTES. */
   readonly batchBytes?: number;
 }
@@ -56,7 +60,7 @@ export async function replayBinlogs(datadir: string, context: BinlogReplayOption
   const skipGtids = plan.skippedGtids;
   const applier = await BinlogApplier.start(mysqld, { datadir, relayLogFolder, options, skipGtids });
   try {
-    await replayBatches(applier, relayLogFolder, context);
+    await (skipGtids.size > 0 ? replayWithSkipCheck : replayBatches)(applier, relayLogFolder, context);
     await applier.stop();
   } catch (error) {
     dependencies.signal.throwIfAborted();
@@ -64,6 +68,26 @@ export async function replayBinlogs(datadir: string, context: BinlogReplayOption
   } finally {
     await applier.kill();
   }
+}
+
+async function replayWithSkipCheck(
+  applier: BinlogApplier,
+  folder: string,
+  context: BinlogReplayOptions,
+): Promise<void> {
+  const { plan, request = {}, dependencies } = context;
+  const [server] = await applier.query("SELECT @@lower_case_table_names folding");
+  const checking = new SkipCheckingApplier(applier, {
+    skippedGtids: plan.skippedGtids,
+    scope: { databases: request.databases, tables: request.selection?.tables },
+    acceptsConflicts: request.acceptSkipConflicts === true,
+    ignoresCase: Number(server?.["folding"]) !== 0,
+    maxKeyBytes: getSkippedKeyBytes(Number(process.env[POD_ENV.memory]) || 0),
+    folder,
+    signal: dependencies.signal,
+  });
+  await replayBatches(checking, folder, context);
+  for (const warning of checking.listWarnings()) dependencies.progress.warn?.(warning);
 }
 
 /** @throws Error if a newer MySQL series wrote any segment, since this mysqld may not understand it */

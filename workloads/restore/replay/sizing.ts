@@ -32,3 +32,7 @@ export function buildReplaySizeOptions(memoryBytes: number, cores: number): JobM
     table_open_cache_instances: "1",
   };
 }
+
+/** Returns the memory for the keys of the rows that skipped transactions changed. */
+export const getSkippedKeyBytes = (memoryBytes: number): number =>
+  clamp(memoryBytes / 16, 32 * MIB, 512 * MIB);

@@ -111,6 +111,9 @@ spec:
             - name: key
               mountPath: /etc/porpoise/key
               readOnly: true
+            - name: upload-request
+              mountPath: /etc/porpoise/upload
+              readOnly: true
             - name: job
               mountPath: /etc/porpoise/job
               readOnly: true
@@ -145,6 +148,13 @@ spec:
             items:
               - key: key
                 path: key
+        - name: upload-request
+          downwardAPI:
+            items:
+              - path: request
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.annotations['porpoise.dev/upload-request']
         - name: job
           downwardAPI:
             items:

@@ -1,0 +1,66 @@
+/** Brings the archive up to date for a point-in-time recovery, and tells its Job what to wait for (ADR 0108). */
+import { allowsNamespace } from "../../../api/kinds/allowedNamespaces";
+import { getBackupFolder, getPathFolder } from "../../../api/kinds/backupFolder";
+import { ANNOTATION, LABEL } from "../../../api/kinds/labels";
+import { MYSQLCLUSTER_KIND, type MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { API_VERSION } from "../../../api/kinds/names";
+import { joinStorePath } from "../../../api/kinds/storeLocation";
+import { UPLOAD_REQUEST } from "../../../api/wire/archive";
+import type { RestoreJobConfig } from "../../../api/wire/backups";
+import { toObjectRef, type Pod } from "../../../lib/kube/objects";
+import { getErrorMessage } from "../../../utils/errorMessage";
+import { resolvePeerAgent } from "../../core/lookups/siteClients";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import { ARCHIVER_COMPONENT } from "./deployment";
+
+/** Call this just before the Job is created. It never fails, because a restore must not depend on its source. */
+export async function requestArchiveUpload(
+  context: ReconcileContext,
+  { to, path = "" }: Pick<RestoreJobConfig, "to" | "path">,
+): Promise<Pick<RestoreJobConfig, "sourcePrimary">> {
+  if (!to) return {};
+  const at = context.now.toISOString();
+  const logFailure = (error: unknown): undefined => {
+    const details = { cluster: `${context.namespace}/${context.name}`, error: getErrorMessage(error) };
+    context.log?.warn(details, "cannot bring the binary log archive up to date for a restore");
+  };
+  const source = await findFolderOwner(context, getPathFolder(joinStorePath(path))).catch(logFailure);
+  if (!source) return { sourcePrimary: { at } };
+  const executed = await readExecutedGtids(context, source).catch(logFailure);
+  await annotateArchiver(context, source, at).catch(logFailure);
+  return { sourcePrimary: { at, executed } };
+}
+
+/** Returns the cluster that currently archives into this folder, if it allows the restore's namespace. */
+async function findFolderOwner(
+  { kube, cluster, namespace }: ReconcileContext,
+  folder: string,
+): Promise<MySQLCluster | undefined> {
+  const isOwner = (one: MySQLCluster): boolean =>
+    getBackupFolder(one, one.metadata.annotations?.[ANNOTATION.clusterId] ?? "") === folder &&
+    allowsNamespace(one, namespace);
+  if (isOwner(cluster)) return cluster;
+  const all = await kube.list<MySQLCluster>({ apiVersion: API_VERSION, kind: MYSQLCLUSTER_KIND });
+  const owners = all.filter(isOwner);
+  return owners.find(({ metadata }) => metadata.namespace === namespace) ?? owners[0];
+}
+
+async function readExecutedGtids(
+  context: ReconcileContext,
+  { metadata, status }: MySQLCluster,
+): Promise<string | undefined> {
+  const agent =
+    status?.primary === undefined ? undefined : await resolvePeerAgent(context, metadata, status.primary);
+  const member = agent && (await context.agents.status(...agent));
+  return member?.mysqld === "running" ? member.executed : undefined;
+}
+
+async function annotateArchiver(
+  { kube }: ReconcileContext,
+  { metadata: { name, namespace } }: MySQLCluster,
+  at: string,
+): Promise<void> {
+  const labels = { [LABEL.cluster]: name, [LABEL.component]: ARCHIVER_COMPONENT };
+  for (const pod of await kube.list<Pod>({ apiVersion: "v1", kind: "Pod", namespace, labels }))
+    await kube.patch(toObjectRef(pod), { metadata: { annotations: { [UPLOAD_REQUEST.annotation]: at } } });
+}
