@@ -64,14 +64,17 @@ export async function swapDatabases(
     : (now.record.refused ?? []);
 }
 
-/** Repairs the live databases after a swap that was interrupted before their tables moved. */
+/** Repairs the live databases after an interrupted swap, whether or not their tables have moved. */
 export async function abandonDatabaseSwap(
   query: SqlQueryFunction,
   id: string,
   found: DatabaseRestoreState,
 ): Promise<void> {
   await query(SWAP_SESSION_SETUP_SQL);
-  await recreateSchemaObjects(query, { id, newLiveSet: "former" }, found, "former");
+  const newLiveSet = found.swapState === SWAP_STATE.live ? "restored" : "former";
+  // Once a swap has completed, only a revert can have been interrupted.
+  const lastInUse = found.record.refused === undefined ? "former" : "restored";
+  await recreateSchemaObjects(query, { id, newLiveSet }, found, lastInUse);
 }
 
 async function requireRecord(query: SqlQueryFunction, id: string): Promise<DatabaseRestoreState> {
