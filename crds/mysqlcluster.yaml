@@ -1970,6 +1970,11 @@ spec:
                                     message: "spec.bootstrap.restore.to.latest: must be true; got false. Remove it.",
                                   },
                                 ]
+                        holdEvents:
+                          type: boolean
+                          description: >-
+                            Disables the scheduled events in the restored data, so that they cannot change it before you have
+                            checked it. By default, enabled events run. It has no effect on a replica cluster.
                         skipGtids:
                           {
                             type: string,

@@ -94,6 +94,9 @@ spec:
                 - rule: has(self.acceptSkipConflicts) == has(oldSelf.acceptSkipConflicts) && (!has(self.acceptSkipConflicts) || self.acceptSkipConflicts == oldSelf.acceptSkipConflicts)
                   fieldPath: .acceptSkipConflicts
                   message: "spec.acceptSkipConflicts: cannot be changed after creation. Create a new MySQLRestore."
+                - rule: has(self.holdEvents) == has(oldSelf.holdEvents) && (!has(self.holdEvents) || self.holdEvents == oldSelf.holdEvents)
+                  fieldPath: .holdEvents
+                  message: "spec.holdEvents: cannot be changed after creation. Create a new MySQLRestore."
                 - rule: has(self.confirm) == has(oldSelf.confirm) && (!has(self.confirm) || self.confirm == oldSelf.confirm)
                   fieldPath: .confirm
                   message: "spec.confirm: cannot be changed after creation. Create a new MySQLRestore."
@@ -250,6 +253,11 @@ spec:
                 acceptSkipConflicts:
                   type: boolean
                   description: Replays transactions that conflict with skipGtids, and warns instead of failing. The restored rows may be wrong. Immutable.
+                holdEvents:
+                  type: boolean
+                  description: >-
+                    Disables the scheduled events in the restored data, so that they cannot change it before you have
+                    checked it. By default, enabled events run. It has no effect with tables or followed. Immutable.
                 confirm:
                   type: string
                   maxLength: 32

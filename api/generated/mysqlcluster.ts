@@ -834,6 +834,8 @@ export interface MySQLClusterSpecBootstrapRestore {
   readonly path?: string;
   /** Point-in-time recovery target, up to which archived binary logs are replayed. Set exactly one of its fields. If unset, only the backup is restored. */
   readonly to?: MySQLClusterSpecBootstrapRestoreTo;
+  /** Disables the scheduled events in the restored data, so that they cannot change it before you have checked it. By default, enabled events run. It has no effect on a replica cluster. */
+  readonly holdEvents?: boolean;
   /** Transactions to skip during replay, such as uuid:23 or uuid:23-25,uuid:40. The restore fails if a later transaction writes the same rows, or relies on a skipped change of columns. Dependencies through reads cannot be detected. */
   readonly skipGtids?: string;
   /** Replays transactions that conflict with skipGtids, and warns instead of failing. The restored rows may be wrong. */

@@ -45,6 +45,8 @@ export interface MySQLRestoreSpec {
   readonly skipGtids?: string;
   /** Replays transactions that conflict with skipGtids, and warns instead of failing. The restored rows may be wrong. Immutable. */
   readonly acceptSkipConflicts?: boolean;
+  /** Disables the scheduled events in the restored data, so that they cannot change it before you have checked it. By default, enabled events run. It has no effect with tables or followed. Immutable. */
+  readonly holdEvents?: boolean;
   /** Must equal the cluster's name, to confirm that the data of a running cluster will be replaced. Not required with into. Immutable. */
   readonly confirm?: string;
   /** Your decision on a finished restore. Set it in phase AwaitingConclusion, after you have checked the restored data. accept keeps the restored data and deletes the previous data. revert switches back to the previous data, and discards the writes to the restored data. With into, accept keeps the copies and revert drops them. It cannot be changed once it is set. */

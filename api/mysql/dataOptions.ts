@@ -88,7 +88,8 @@ export const selectDataOptions = (options: Readonly<Record<string, string>>): Da
 export const getDataOption = (options: DataOptions, name: string): string =>
   options[name] ?? DATA_OPTION_DEFAULTS[name] ?? "";
 
-const toVariableName = (option: string): string => (option === "default_time_zone" ? "time_zone" : option);
+export const toVariableName = (option: string): string =>
+  option === "default_time_zone" ? "time_zone" : option;
 
 /** Needs no privilege, and omits the variables that the server's series does not have. */
 export const SHOW_DATA_OPTIONS = `SHOW GLOBAL VARIABLES WHERE Variable_name IN (${Object.keys(
@@ -135,4 +136,28 @@ export function buildExpressionSettings(options: DataOptions, sqlModes: readonly
   return Object.keys(EXPRESSION_OPTION_DEFAULTS).map((name) =>
     formatOptionAssignment(name, name === "sql_mode" ? modes.join(",") : getDataOption(options, name)),
   );
+}
+
+/** The options that a cluster needs in order to use existing indexes, generated values and grants correctly. */
+const LASTING_OPTIONS = [
+  ...Object.keys({ ...EXPRESSION_OPTION_DEFAULTS, ...FULL_TEXT_OPTION_DEFAULTS }),
+  "partial_revokes",
+];
+
+/** Gives one spelling to the values in my.cnf and those that a server reports. */
+function normaliseOption(options: DataOptions, name: string): string {
+  const value = getDataOption(options, name).toUpperCase();
+  if (name === "sql_mode") return EXPRESSION_SQL_MODES.filter((mode) => value.includes(mode)).join();
+  if (name === "default_time_zone")
+    return value.replace(/^(SYSTEM|(ETC\/)?UTC)$/, "+00:00").replace(/^([+-])0(?=\d)/, "$1");
+  return value.replace(/^(ON|TRUE)$/, "1").replace(/^(OFF|FALSE)$/, "0");
+}
+
+/** Returns a warning if data from a server with the options `source` behaves differently under `target`. */
+export function describeOptionDifferences(source: DataOptions, target: DataOptions): string | undefined {
+  const entries = LASTING_OPTIONS.filter(
+    (name) => normaliseOption(source, name) !== normaliseOption(target, name),
+  ).map((name) => `${name}: ${JSON.stringify(getDataOption(source, name))}`);
+  if (entries.length === 0) return undefined;
+  return `The data was written under other options than this cluster has, so generated columns, searches or grants may behave differently. To keep their behaviour, set in spec.config: ${entries.join(", ")}.`;
 }

@@ -14,6 +14,7 @@ import type { ArchiveGap } from "./archiveState";
 import type { BackupManifest, BackupStoreConfig } from "./backups";
 import type { CommitStamp, ArchiveTimeline } from "./timeline";
 import type { GtidText } from "../mysql/gtid";
+import type { DataOptions } from "../mysql/dataOptions";
 
 export const ARCHIVE_FOLDER = "log";
 
@@ -74,6 +75,8 @@ export interface ArchiveSegment {
   /** The UUID and version of the server that wrote the log. */
   readonly serverUuid: string;
   readonly version: string;
+  /** The options under which the transactions were committed. Absent up to 0.5.0. */
+  readonly dataOptions?: DataOptions;
   /** This field and `path` have the same meaning as in a backup manifest. */
   readonly encrypted?: BackupManifest["encrypted"];
   readonly path?: string;

@@ -298,6 +298,10 @@ export interface RestoreJobConfig extends CommonJobConfig {
    * reachable. Absent in a restore test, which tests the archive as it is.
    */
   readonly sourcePrimary?: { readonly at: string; readonly executed?: GtidText };
+  /** Disables the scheduled events that would run on the restored data. */
+  readonly holdEvents?: boolean;
+  /** Set by a Job that only reads the data, and discards it afterwards. */
+  readonly isScratch?: true;
   /** The mount path of the data volume to restore onto. */
   readonly data: string;
   /** Restores into POD_PATHS.prepared, alongside the live data, instead of into the data directory. */

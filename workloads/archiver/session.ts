@@ -39,6 +39,7 @@ import {
   addSegmentToProgress,
   type ArchiveProgress,
 } from "../repository/archive/archiveProgress";
+import { readServerDataOptions, splitAtOptionChange } from "./optionChanges";
 
 /** A segment ends with the transaction that crosses this size. */
 export const MAX_SEGMENT_BYTES = 64 * 2 ** 20;
@@ -180,10 +181,14 @@ export class ArchiveSession {
   private async storeSegment(committed: ServerGtidSnapshot): Promise<ArchiveSegment | undefined> {
     const { serverTime, uuid, version } = committed;
     const { segments, spool } = this.options;
-    const transactions = selectSegmentTransactions(spool.transactions, committed.gtids);
-    const description = transactions[0]?.formatDescription ?? spool.formatDescription;
-    if (description === undefined || (transactions.length === 0 && this.lostGtids.size === 0))
-      return undefined;
+    const available = selectSegmentTransactions(spool.transactions, committed.gtids);
+    const description = available[0]?.formatDescription ?? spool.formatDescription;
+    if (description === undefined || (available.length === 0 && this.lostGtids.size === 0)) return undefined;
+    const { transactions, dataOptions } = splitAtOptionChange(
+      available,
+      await readServerDataOptions(this.options.endpoint),
+      this.progress.lastSegment?.dataOptions,
+    );
     const number = (this.progress.lastSegment?.number ?? 0) + 1;
     const [first, last] = [transactions[0], transactions.at(-1)];
     const firstCommit = first ? formatCommitTime(first.committedMicros) : serverTime;
@@ -201,6 +206,7 @@ export class ArchiveSession {
       lastCommit: last ? formatCommitTime(last.committedMicros) : serverTime,
       serverUuid: uuid,
       version,
+      dataOptions,
     };
     const segment = await segments.add(number, { data: data(), metadata });
     if (segment === undefined)

@@ -45,9 +45,11 @@ export async function inspectDataDirectory(
   mysqld: JobMysqldConfig,
   datadir: string,
   options: JobMysqldOptions,
+  review?: (server: JobMysqld) => Promise<void>,
 ): Promise<DataDirectorySummary> {
   const { server, ...opened } = await startMysqldOnCopy(mysqld, datadir, options);
   try {
+    await review?.(server);
     await server.stop();
     await removeDatadirEntries(datadir, (name) => !isIncludedInBackup(name));
     // Without this folder the clone plugin does not load, so the instance could not act as a donor.

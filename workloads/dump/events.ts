@@ -15,9 +15,9 @@ const REPLICA_EVENTS = `SELECT event_schema db, event_name name, definer definer
 const ENABLED_EVENTS = "SELECT `schema` db, name, altered FROM porpoise.event WHERE enabled = 1";
 
 /** The `altered` value that an agent records when it changes the event itself. */
-const ENABLING = 0;
+export const ENABLING = 0;
 
-const getEventKey = ({ db, name }: SqlResultRow): string => JSON.stringify([db, name]);
+export const getEventKey = ({ db, name }: SqlResultRow): string => JSON.stringify([db, name]);
 
 /** `query` must run all statements in one session. */
 export async function restoreEventStatuses(query: SqlQueryFunction): Promise<void> {
@@ -38,12 +38,15 @@ export function buildEventStatusStatements(
     const recorded = enabled.get(getEventKey(event));
     const isOn =
       (recorded === ENABLING || recorded === Number(event["altered"])) && Number(event["gone"]) !== 1;
-    return alter(event, isOn ? "ENABLE" : "DISABLE");
+    return buildAlterEventStatements(event, isOn ? "ENABLE" : "DISABLE");
   });
 }
 
 /** Without DEFINER and these character sets the event would take on those of the session. */
-function alter({ db, name, definer, charset, collation }: SqlResultRow, to: "ENABLE" | "DISABLE"): string[] {
+export function buildAlterEventStatements(
+  { db, name, definer, charset, collation }: SqlResultRow,
+  to: "ENABLE" | "DISABLE",
+): string[] {
   const event = quoteQualifiedName(String(db), String(name));
   return [
     `SET character_set_client=${quoteString(String(charset))}, collation_connection=${quoteString(String(collation))}`,
@@ -52,5 +55,5 @@ function alter({ db, name, definer, charset, collation }: SqlResultRow, to: "ENA
 }
 
 /** In a character set like gbk the bytes of a name could absorb the quote that follows it. */
-const isSafeToName = ({ db, name, definer, charset }: SqlResultRow): boolean =>
+export const isSafeToName = ({ db, name, definer, charset }: SqlResultRow): boolean =>
   String(charset).startsWith("utf8") || /^[ -~]*$/.test(`${String(db)}${String(name)}${String(definer)}`);

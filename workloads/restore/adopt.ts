@@ -13,6 +13,7 @@ import { inspectDataDirectory } from "../dataDirectory/inspectData";
 import { resolveRestoreDestination } from "../dataDirectory/target";
 import type { BackupJobDependencies } from "../job/dependencies";
 import { getVolumeDatadir, runCrashRecovery, takeOverSnapshotVolume } from "../dataDirectory/snapshotVolume";
+import { reviewRestoredData } from "../dataDirectory/reviewData";
 
 export interface AdoptedVolumeResult {
   readonly path: string;
@@ -40,7 +41,7 @@ export async function adoptSnapshotVolume(
   const path = `VolumeSnapshot ${snapshot}`;
   const mysqld = buildJobMysqldConfig(config, dependencies.signal, dependencies.progress);
   const summary = { path, version: await readMysqldBinaryVersion(mysqld) };
-  const done = await readRestoreMarker(target);
+  const done = await readRestoreMarker(target, dependencies.progress);
   if (done?.path === path)
     return { ...summary, gtids: done.gtids, dataBytes: 0, accounts: done.accounts ?? [] };
   const partial = getPartialDatadir(target);
@@ -50,9 +51,17 @@ export async function adoptSnapshotVolume(
   dependencies.progress.startPhase("checking");
   await takeOverSnapshotVolume(data, partial, datadir);
   await runCrashRecovery(mysqld, partial, { options });
-  const { gtids, accounts } = await inspectDataDirectory(mysqld, partial, options);
+  const { gtids, accounts } = await inspectDataDirectory(mysqld, partial, options, (server) =>
+    reviewRestoredData(server, config, options, dependencies.progress),
+  );
   const dataBytes = (await listDataDirectory(partial)).reduce((sum, { bytes }) => sum + bytes, 0);
-  await commitRestoredDatadir(target, { path, clusterId: "", gtids, accounts });
+  await commitRestoredDatadir(target, {
+    path,
+    clusterId: "",
+    gtids,
+    accounts,
+    warnings: dependencies.progress.warnings,
+  });
   return { ...summary, gtids, dataBytes, accounts };
 }
 

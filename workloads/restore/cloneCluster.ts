@@ -23,6 +23,7 @@ import {
 } from "../dataDirectory/target";
 import { readReplicationCredentials } from "../job/credentials";
 import type { BackupJobDependencies } from "../job/dependencies";
+import { warnAboutRebuiltIndexes } from "../dataDirectory/reviewData";
 
 export interface ClusterCloneResult {
   readonly path: string;
@@ -40,7 +41,7 @@ export async function cloneCluster(
   const path = `cluster ${clusterId}`;
   const target = resolveRestoreDestination(config);
   if (beside) await clearStagedRestore(target);
-  const done = await readRestoreMarker(target);
+  const done = await readRestoreMarker(target, dependencies.progress);
   if (done?.path === path) return { path, gtids: done.gtids, accounts: done.accounts ?? [] };
   if (!beside) await assertVolumeEmpty(data);
   const partial = getPartialDatadir(target);
@@ -56,12 +57,23 @@ export async function cloneCluster(
     const input = { mysqld, config: { ...config, scratch }, account, donor, progress };
     await cloneIntoDirectory(partial, input).finally(() => donor.close());
     progress.startPhase("checking");
-    const { gtids, accounts } = await inspectDataDirectory(mysqld, partial, donor.dataOptions);
+    const { gtids, accounts } = await inspectDataDirectory(
+      mysqld,
+      partial,
+      donor.dataOptions,
+      config.encryption && ((server) => warnAboutRebuiltIndexes(server, dependencies.progress)),
+    );
     // A marked replica is never the donor. A primary may be marked, and another site's marks cannot be read.
     if (config.source.serves === "primary")
       await markCorruptTablespaces({ mysqld, datadir: partial, options: donor.dataOptions });
     await assertCommitted(config, gtids, dependencies.signal);
-    await commitRestoredDatadir(target, { path, clusterId, gtids, accounts });
+    await commitRestoredDatadir(target, {
+      path,
+      clusterId,
+      gtids,
+      accounts,
+      warnings: dependencies.progress.warnings,
+    });
     return { path, gtids, accounts };
   } finally {
     await clear();

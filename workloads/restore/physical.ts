@@ -33,6 +33,8 @@ import type { BackupJobDependencies } from "../job/dependencies";
 import { restoreSnapshotData } from "../dataDirectory/snapshotVolume";
 import { getBackupDataOptions } from "../repository/catalog/options";
 import type { DataOptions } from "../../api/mysql/dataOptions";
+import { reviewRestoredData } from "../dataDirectory/reviewData";
+import { splitIntoOptionRuns } from "./replay/optionRuns";
 
 export interface PhysicalRestoreResult extends StoredPhysicalBackup {
   readonly gtids: GtidText;
@@ -127,9 +129,18 @@ async function restoreAndVerify(
   await restoreBaseData(partial, plan, work);
   const throttle = createByteRateLimiter(config.bytesPerSecond, dependencies.signal);
   if (plan.binlogReplay)
-    await replayBinlogs(partial, { ...plan.binlogReplay, mysqld, dependencies, throttle, request: config });
+    await replayBinlogs(partial, {
+      ...plan.binlogReplay,
+      assumedOptions: config.options,
+      mysqld,
+      dependencies,
+      throttle,
+      request: config,
+    });
   dependencies.progress.startPhase("checking");
-  const { gtids, accounts } = await inspectDataDirectory(mysqld, partial, plan.dataOptions);
+  const { gtids, accounts } = await inspectDataDirectory(mysqld, partial, plan.dataOptions, (server) =>
+    reviewRestoredData(server, config, plan.dataOptions, dependencies.progress),
+  );
   if (gtids !== plan.gtids)
     throw new Error(
       `the restored data contains ${gtids || "no transactions"}, but it should contain ${plan.gtids}`,
@@ -196,7 +207,9 @@ async function planRestore(
     const restorePlan = {
       ...base,
       binlogReplay,
-      dataOptions: getBackupDataOptions(base.manifest, config.options),
+      dataOptions:
+        splitIntoOptionRuns(binlogReplay.plan, config.options).at(-1)?.options ??
+        getBackupDataOptions(base.manifest, config.options),
       gtids: formatGtidSet(gtids),
     };
     return { ...restorePlan, ...(restoredTo !== undefined && { restoredTo }) };

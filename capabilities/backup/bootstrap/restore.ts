@@ -134,7 +134,7 @@ async function planRestoreJob(
     return {
       failure: `MySQLBackup ${restoreSpec.backup} contains only some databases. A replica cluster needs a backup of all databases.`,
     };
-  const { backup, to, skipGtids, acceptSkipConflicts } = restoreSpec;
+  const { backup, to, skipGtids, holdEvents, acceptSkipConflicts } = restoreSpec;
   const location = formatStoreUrl(resolvedStore.location, path);
   const declaredAccounts = await listManagedAccounts(context);
   const config: RestoreJobConfig = {
@@ -145,6 +145,7 @@ async function planRestoreJob(
     ...(to && { to }),
     ...(skipGtids !== undefined && { skipGtids }),
     ...(acceptSkipConflicts && { acceptSkipConflicts }),
+    ...(holdEvents && { holdEvents }),
     ...locateBackupEncryptionKey(cluster),
     ...(snapshot && { snapshot: POD_PATHS.data }),
     ...(cluster.spec.replicaOf && { follows: true }),

@@ -9,23 +9,28 @@ import { describeJobRejection } from "./launch";
 import type { ResolvedRestoreSource } from "./restoreSource";
 import { SNAPSHOT_MOUNT_PATH } from "./snapshots";
 import { buildStoreConfig } from "./stores";
+import { selectDataOptions } from "../../../api/mysql/dataOptions";
+import { collectRequestedOptions, computeEffectiveOptions } from "../../../api/plan/effectiveOptions";
 
 export function buildRestoreJobConfig(
   { cluster }: Pick<ReconcileContext, "cluster">,
   {
-    spec: { to, skipGtids, acceptSkipConflicts },
-  }: { readonly spec: Pick<RestoreJobConfig, "to" | "skipGtids" | "acceptSkipConflicts"> },
+    spec: { to, skipGtids, holdEvents, acceptSkipConflicts },
+  }: { readonly spec: Pick<RestoreJobConfig, "to" | "skipGtids" | "holdEvents" | "acceptSkipConflicts"> },
   { resolvedStore, path, snapshot }: ResolvedRestoreSource,
 ): Omit<RestoreJobConfig, "data"> {
   const { rateLimit } = cluster.spec.backup ?? {};
   return {
     store: buildStoreConfig(resolvedStore.location),
     path,
+    // No data option depends on the memory.
+    options: selectDataOptions(computeEffectiveOptions(collectRequestedOptions(cluster.spec), 0)),
     ...locateBackupEncryptionKey(cluster),
     ...(rateLimit !== undefined && { bytesPerSecond: parseQuantity(rateLimit) }),
     ...(to && { to }),
     ...(skipGtids !== undefined && { skipGtids }),
     ...(acceptSkipConflicts && { acceptSkipConflicts }),
+    ...(holdEvents && { holdEvents }),
     ...(snapshot && { snapshot: SNAPSHOT_MOUNT_PATH }),
   };
 }

@@ -64,6 +64,10 @@ const FLAGS = {
     multiple: true,
     help: "Restore only this table, while the others stay available.",
   },
+  "hold-events": {
+    type: "boolean",
+    help: "Disable the scheduled events in the restored data, so that they cannot change it.",
+  },
   "from-source": {
     type: "boolean",
     help: "Replace a replica cluster's data with a new clone of its source cluster, instead of restoring a backup.",
@@ -120,7 +124,16 @@ kubectl porpoise restore shop --conclude=accept`,
       call.output.printNotice(
         `Skipped transactions: ${skipGtids}\nThe restore checks for later writes to the same rows. It cannot detect transactions that only read the skipped changes.`,
       );
-    const origin = { backup: backup.metadata.name, to: target.to, skipGtids, acceptSkipConflicts };
+    const { "hold-events": holdEvents } = call.flags;
+    if (!holdEvents && !selection.tables)
+      call.output.printNotice("Scheduled events: enabled events will run, unless you add --hold-events");
+    const origin = {
+      backup: backup.metadata.name,
+      holdEvents,
+      to: target.to,
+      skipGtids,
+      acceptSkipConflicts,
+    };
     if (into === undefined || selection.tables)
       return restoreInPlace(call, cluster, buildInPlaceRestore(cluster, { ...origin, ...selection }, nowMs));
     // Admission gives this warning for a MySQLRestore, but does not know the original of a new cluster.

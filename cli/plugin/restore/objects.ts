@@ -21,6 +21,7 @@ export interface BackupAndRecoveryTarget {
   readonly backup: string;
   readonly to: PointInTimeTarget;
   readonly skipGtids?: string;
+  readonly holdEvents?: boolean;
   readonly acceptSkipConflicts?: boolean;
 }
 
@@ -32,10 +33,17 @@ export interface RestoreSelection {
   readonly into?: string;
 }
 
-const buildSourceFields = ({ backup, to, skipGtids, acceptSkipConflicts }: BackupAndRecoveryTarget) => ({
+const buildSourceFields = ({
+  backup,
+  to,
+  skipGtids,
+  holdEvents,
+  acceptSkipConflicts,
+}: BackupAndRecoveryTarget) => ({
   backup,
   ...(to && { to }),
   ...(skipGtids !== undefined && { skipGtids }),
+  ...(holdEvents && { holdEvents }),
   ...(acceptSkipConflicts && { acceptSkipConflicts }),
 });
 

@@ -30,7 +30,12 @@ const FIELDS: readonly (readonly [kind: string, rest: object, fields: Fields])[]
   [
     "MySQLRestore",
     { backup: "nightly" },
-    { skipGtids: [FIRST, SECOND], acceptSkipConflicts: [true, false], confirm: ["shop", "other"] },
+    {
+      skipGtids: [FIRST, SECOND],
+      holdEvents: [true, false],
+      acceptSkipConflicts: [true, false],
+      confirm: ["shop", "other"],
+    },
   ],
   [
     "MySQLRestore",

@@ -10,6 +10,7 @@ import {
   isTimestampString,
 } from "./manifest";
 import { tryParseJson } from "../../../utils/tryParseJson";
+import { isOptionalDataOptions } from "./options";
 
 type Check = readonly [name: string, is: (value: unknown) => boolean];
 
@@ -33,6 +34,7 @@ export function parseSegmentManifest(name: string, text: string): ArchiveSegment
     ["lost", (value) => value === undefined || isGtidSetText(value)],
     ...["firstCommit", "lastCommit"].map((field): Check => [field, isTimestampString]),
     ["version", (value) => typeof value === "string"],
+    ["dataOptions", isOptionalDataOptions],
     ["timeline", isTimeline],
     ["previous", isOptionalCommitStamp],
     ...SIGNATURE_CHECKS,

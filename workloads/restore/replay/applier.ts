@@ -6,7 +6,7 @@
 import { randomBytes } from "node:crypto";
 import { mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { formatGtidSet, type GtidSet } from "../../../api/mysql/gtid";
+import { EMPTY_GTID_SET, formatGtidSet, type GtidSet } from "../../../api/mysql/gtid";
 import { DISABLED_STORAGE_ENGINES } from "../../../api/mysql/initialData";
 import {
   JobMysqld,
@@ -41,8 +41,8 @@ const buildApplierOptions = (folder: string): JobMysqldOptions => ({
   performance_schema_consumer_global_instrumentation: "OFF",
   // Otherwise transactions with this server's ID are skipped silently.
   replicate_same_server_id: "ON",
-  // Needed for accounts with partial revokes, and harmless if there are none.
-  partial_revokes: "ON",
+  // The source accepted every table, possibly in a session that had turned this check off.
+  innodb_strict_mode: "OFF",
   // After a power failure the restore starts again. The data is on disk once mysqld has stopped.
   innodb_flush_log_at_trx_commit: "0",
   innodb_doublewrite: "OFF",
@@ -70,7 +70,7 @@ export interface BinlogApplierOptions {
   readonly datadir: string;
   /** The folder for relay logs, which is emptied first. */
   readonly relayLogFolder: string;
-  /** The data format and memory options. */
+  /** The source's data options, and the memory options. */
   readonly options: JobMysqldOptions;
   /** Transactions that must never be applied, now or later. */
   readonly skipGtids: GtidSet;
@@ -78,7 +78,7 @@ export interface BinlogApplierOptions {
 
 export class BinlogApplier {
   private constructor(
-    private readonly server: JobMysqld,
+    private server: JobMysqld,
     private readonly relayLogFolder: string,
   ) {}
 
@@ -160,6 +160,13 @@ export class BinlogApplier {
   }
 
   readonly query: SqlQueryFunction = (statement) => this.server.query(statement);
+
+  /** Continues on a new mysqld, because some options cannot be changed at run time. */
+  async restart(mysqld: JobMysqldConfig, input: BinlogApplierOptions): Promise<void> {
+    await this.stop();
+    // The data already lists the skipped transactions as executed.
+    this.server = (await BinlogApplier.start(mysqld, { ...input, skipGtids: EMPTY_GTID_SET })).server;
+  }
 
   /** Shuts down cleanly so that the data needs no recovery. */
   async stop(): Promise<void> {

@@ -27,10 +27,15 @@ import { buildReplaySizeOptions, getSkippedKeyBytes } from "./sizing";
 import { SkipCheckingApplier } from "./skip/checkingApplier";
 import type { StoredBinlogArchive } from "../../repository/archive/storedArchive";
 import type { BackupJobDependencies } from "../../job/dependencies";
+import type { DataOptions } from "../../../api/mysql/dataOptions";
+import { splitIntoOptionRuns } from "./optionRuns";
 
 const MIB = 2 ** 20;
 /** The uncompressed size of a batch. A segment is never split, whatever its size. */
 export const REPLAY_BATCH_BYTES = 128 * MIB;
+
+const UNRECORDED_OPTIONS_WARNING =
+  "The backup has no record of the source's options, so the replay used this cluster's. If spec.config was different on the source, restore into a cluster with the source's values.";
 
 export interface BinlogReplayOptions {
   readonly plan: PointInTimeRecoveryPlan;
@@ -40,6 +45,8 @@ export interface BinlogReplayOptions {
   readonly throttle: ByteRateLimiter;
   /** Which tables are checked for conflicts with skipped transactions. By default, a conflict in any is an error. */
   readonly request?: Partial<Pick<PartialRestoreConfig, "databases" | "selection" | "acceptSkipConflicts">>;
+  /** The target cluster's options, which stand in if the backup has no record of the source's. */
+  readonly assumedOptions?: DataOptions;
   /** Defaults to REPLAY_BATCH_BYTES. */
   readonly batchBytes?: number;
 }
@@ -56,11 +63,27 @@ export async function replayBinlogs(datadir: string, context: BinlogReplayOption
   dependencies.progress.startPhase("replaying", totalBytes);
   const relayLogFolder = getReplayLogDirectory(datadir);
   const sizes = buildReplaySizeOptions(Number(process.env[POD_ENV.memory]) || 0, availableParallelism());
-  const options = { ...plan.base.manifest.options, ...sizes };
+  if ((plan.segments[0]?.dataOptions ?? plan.base.manifest.dataOptions) === undefined)
+    dependencies.progress.warn?.(UNRECORDED_OPTIONS_WARNING);
+  const runs = splitIntoOptionRuns(plan, context.assumedOptions);
   const skipGtids = plan.skippedGtids;
-  const applier = await BinlogApplier.start(mysqld, { datadir, relayLogFolder, options, skipGtids });
+  const buildInput = (options?: DataOptions) => ({
+    datadir,
+    relayLogFolder,
+    skipGtids,
+    options: { ...options, ...sizes },
+  });
+  const applier = await BinlogApplier.start(mysqld, buildInput(runs[0]?.options));
   try {
-    await (skipGtids.size > 0 ? replayWithSkipCheck : replayBatches)(applier, relayLogFolder, context);
+    const checking = skipGtids.size > 0 ? await addSkipCheck(applier, relayLogFolder, context) : undefined;
+    let appliedBytes = 0;
+    for (const [index, { options, segments }] of runs.entries()) {
+      if (index > 0) await applier.restart(mysqld, buildInput(options));
+      const part = { ...plan, segments, stopOffset: index === runs.length - 1 ? plan.stopOffset : undefined };
+      await replayBatches(checking ?? applier, relayLogFolder, { ...context, plan: part }, appliedBytes);
+      appliedBytes += segments.reduce((sum, { bytes }) => sum + bytes, 0);
+    }
+    for (const warning of checking?.listWarnings() ?? []) dependencies.progress.warn?.(warning);
     await applier.stop();
   } catch (error) {
     dependencies.signal.throwIfAborted();
@@ -70,14 +93,14 @@ export async function replayBinlogs(datadir: string, context: BinlogReplayOption
   }
 }
 
-async function replayWithSkipCheck(
+async function addSkipCheck(
   applier: BinlogApplier,
   folder: string,
   context: BinlogReplayOptions,
-): Promise<void> {
+): Promise<SkipCheckingApplier> {
   const { plan, request = {}, dependencies } = context;
   const [server] = await applier.query("SELECT @@lower_case_table_names folding");
-  const checking = new SkipCheckingApplier(applier, {
+  return new SkipCheckingApplier(applier, {
     skippedGtids: plan.skippedGtids,
     scope: { databases: request.databases, tables: request.selection?.tables },
     acceptsConflicts: request.acceptSkipConflicts === true,
@@ -86,8 +109,6 @@ async function replayWithSkipCheck(
     folder,
     signal: dependencies.signal,
   });
-  await replayBatches(checking, folder, context);
-  for (const warning of checking.listWarnings()) dependencies.progress.warn?.(warning);
 }
 
 /** @throws Error if a newer MySQL series wrote any segment, since this mysqld may not understand it */
@@ -113,6 +134,7 @@ export async function replayBatches(
   applier: Pick<BinlogApplier, "apply">,
   folder: string,
   context: Omit<BinlogReplayOptions, "mysqld">,
+  earlierBytes = 0,
 ): Promise<void> {
   const { plan, dependencies } = context;
   const failure = new AbortController();
@@ -121,7 +143,7 @@ export async function replayBatches(
     downloadBatch(folder, from, { ...context, dependencies: { ...dependencies, signal } });
   let next = download(0);
   try {
-    for (let [downloaded, appliedBytes] = [0, 0]; downloaded < plan.segments.length;) {
+    for (let [downloaded, appliedBytes] = [0, earlierBytes]; downloaded < plan.segments.length;) {
       const { segments, files } = await next;
       downloaded += segments.length;
       next = download(downloaded);

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { buildXaRollbackSql } from "./clone";
+import { buildXaRollbackSql } from "../../../../api/mysql/xa";
 
 test.each([
   [{ formatID: 1, gtrid_length: 2, bqual_length: 0, data: "0x7861" }, "XA ROLLBACK X'7861',X'',1"],

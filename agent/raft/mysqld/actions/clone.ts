@@ -37,6 +37,7 @@ import type { MysqldActionHandler, MysqldActionContext } from "./context";
 import { saveErrantTransactionsBeforeClone, readGtidsFromLogFiles } from "./saveBeforeClone";
 import { buildMysqldReadyEvent } from "./start";
 import { stopReplicationThreads } from "./stopReplica";
+import { buildXaRollbackSql, LIST_PREPARED_XA_SQL } from "../../../../api/mysql/xa";
 
 /** "Restart server failed": the data is complete (mysql.md, Clone). */
 const RESTART_FAILED = 3707;
@@ -292,20 +293,10 @@ async function runClone(
  * the number of transactions rolled back.
  */
 async function rollBackPrepared(session: MysqlSession): Promise<number> {
-  const prepared = await session.query("XA RECOVER CONVERT XID");
+  const prepared = await session.query(LIST_PREPARED_XA_SQL);
   if (prepared.length > 0) await session.query("SET SESSION sql_log_bin=0");
   for (const row of prepared) await session.query(buildXaRollbackSql(row));
   return prepared.length;
-}
-
-/**
- * Takes a row of XA RECOVER CONVERT XID, whose `data` is 0x followed by gtrid and bqual in hexadecimal. Its
- * lengths are in bytes.
- */
-export function buildXaRollbackSql(row: SqlRow): string {
-  const data = String(row["data"]).replace(/^0x/i, "");
-  const cut = 2 * Number(row["gtrid_length"]);
-  return `XA ROLLBACK X'${data.slice(0, cut)}',X'${data.slice(cut)}',${Number(row["formatID"])}`;
 }
 
 const isComplete = (error: unknown): boolean => getMysqlErrorNumber(error) === RESTART_FAILED;

@@ -1,0 +1,77 @@
+/** Warns about what will change or block restored data once a cluster uses it (ADR 106). */
+import { describeOptionDifferences, type DataOptions } from "../../api/mysql/dataOptions";
+import { quoteQualifiedName } from "../../api/mysql/quote";
+import { buildXaRollbackSql, formatXid, LIST_PREPARED_XA_SQL } from "../../api/mysql/xa";
+import type { RestoreJobConfig } from "../../api/wire/backups";
+import { analyseExpressions, isIndexElement } from "../../lib/sqlDump/expressions";
+import { ignoresNameCase } from "../dump/databases";
+import type { JobMysqld } from "../job/mysqld";
+import type { JobProgressTracker } from "../job/progress";
+import { reviewRestoredEvents } from "./restoredEvents";
+
+type ReviewConfig = Pick<
+  RestoreJobConfig,
+  "options" | "holdEvents" | "joins" | "follows" | "encryption" | "isScratch"
+>;
+
+/** Reviews a whole data directory. `sourceOptions` are those under which the data was written. */
+export async function reviewRestoredData(
+  server: JobMysqld,
+  { options, holdEvents, joins, follows, encryption, isScratch }: ReviewConfig,
+  sourceOptions: DataOptions,
+  progress: JobProgressTracker,
+): Promise<void> {
+  const differences = options && describeOptionDifferences(sourceOptions, options);
+  if (differences !== undefined) progress.warn?.(differences);
+  if (isScratch === true) return;
+  if (encryption) await warnAboutRebuiltIndexes(server, progress);
+  // A replica runs no events, and its source resolves the transactions.
+  if (joins === true || follows === true) return;
+  const prepared = await server.query(LIST_PREPARED_XA_SQL);
+  if (prepared.length > 0)
+    progress.warn?.(
+      `The restored data has prepared XA transactions, which hold their locks until you run XA COMMIT or XA ROLLBACK: ${prepared.map(formatXid).join("; ")}.`,
+    );
+  for (const warning of await server.inOneSession((query) => reviewRestoredEvents(query, { holdEvents })))
+    progress.warn?.(warning);
+}
+
+/** Reviews a scratch server from which tables or `databases` are copied. Prepared transactions would block that. */
+export async function reviewScratchData(
+  server: JobMysqld,
+  { holdEvents, databases }: Pick<ReviewConfig, "holdEvents"> & { readonly databases: readonly string[] },
+  progress: JobProgressTracker,
+): Promise<void> {
+  const prepared = await server.query(LIST_PREPARED_XA_SQL);
+  for (const row of prepared) await server.query(buildXaRollbackSql(row));
+  if (prepared.length > 0)
+    progress.warn?.(
+      `The restore omits the changes of XA transactions that were prepared but not committed at the recovery target: ${prepared.map(formatXid).join("; ")}.`,
+    );
+  const warnings = await server.inOneSession(async (query) => {
+    const names = (await ignoresNameCase(query)) ? databases.map((name) => name.toLowerCase()) : databases;
+    return reviewRestoredEvents(query, { holdEvents, databases: names });
+  });
+  for (const warning of warnings) progress.warn?.(warning);
+}
+
+const TABLES_WITH_VIRTUAL_COLUMNS = `SELECT table_schema db, table_name name FROM information_schema.columns WHERE extra LIKE 'VIRTUAL GENERATED%'
+  UNION SELECT table_schema, table_name FROM information_schema.statistics WHERE expression IS NOT NULL`;
+
+/** The agent compares stored values before it encrypts a table, but cannot read the entries of such an index. */
+export async function warnAboutRebuiltIndexes(
+  server: JobMysqld,
+  progress: JobProgressTracker,
+): Promise<void> {
+  const tables: string[] = [];
+  for (const { db, name } of await server.query(TABLES_WITH_VIRTUAL_COLUMNS)) {
+    const table = quoteQualifiedName(String(db), String(name));
+    const definition = String((await server.query(`SHOW CREATE TABLE ${table}`))[0]?.["Create Table"]);
+    const isEncrypted = /^\).* ENCRYPTION='Y'/im.test(definition);
+    if (!isEncrypted && analyseExpressions(definition).zoneDependent.some(isIndexElement)) tables.push(table);
+  }
+  if (tables.length > 0)
+    progress.warn?.(
+      `Encryption rebuilds indexes whose entries depend on the time zone. If the application does not use the cluster's default zone, run ALTER TABLE ... FORCE in the application's zone for: ${tables.join(", ")}.`,
+    );
+}
