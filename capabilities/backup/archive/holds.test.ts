@@ -77,11 +77,11 @@ describe("a request to prune", () => {
     expect(await requestPruning()).toEqual([last]);
   });
 
-  test("holds the folder for a new cluster in any namespace until it has a primary", async () => {
+  test("holds the folder for a new cluster until it has a primary", async () => {
     const spec = { bootstrap: { restore: { store: "main", path: `${folder}/`, to } } };
-    put("MySQLCluster", "drill/copy", { spec });
+    put("MySQLCluster", "retail/copy", { spec });
     expect(await requestPruning()).toEqual([folder]);
-    put("MySQLCluster", "drill/copy", { spec, status: { term: 1 } });
+    put("MySQLCluster", "retail/copy", { spec, status: { term: 1 } });
     expect(await requestPruning()).toEqual([]);
   });
 

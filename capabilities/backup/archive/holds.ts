@@ -21,9 +21,10 @@ import type { ControllerLogger } from "../../../lib/kube/log";
 import { toObjectRef, type KubeObject, type Pod } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";
 import { withoutThirdPartyMetadata } from "../../../lib/kube/trim";
-import { hasEverHadPrimary } from "../../core/cluster/cluster";
 import { getRecordedBackupStore, type BackupReference } from "../jobs/restoreSource";
 import { parseArchiverState } from "./state";
+import { holdsBackRetention, listStoreReaders } from "../jobs/retentionHolds";
+import { allowsNamespace } from "../../../api/kinds/allowedNamespaces";
 
 interface HoldContext {
   readonly kube: Pick<KubeClient, "get" | "list" | "patch">;
@@ -69,48 +70,38 @@ export async function listHeldPaths(context: HoldContext, location: ArchiveLocat
     const all = await kube.list<T>(query);
     return [...own, ...all.filter(({ metadata }) => metadata.namespace !== cluster.metadata.namespace)];
   };
-  const replays = listReplays({
-    restores: await list<MySQLRestore>(MYSQLRESTORE_KIND),
-    clusters: await list<MySQLCluster>(MYSQLCLUSTER_KIND),
-    schedules: await list<MySQLBackupSchedule>(MYSQLBACKUPSCHEDULE_KIND),
-  });
+  const readers = listStoreReaders(
+    await list<MySQLRestore>(MYSQLRESTORE_KIND),
+    await list<MySQLCluster>(MYSQLCLUSTER_KIND),
+  );
   const backups = await list<MySQLBackup>(MYSQLBACKUP_KIND, { [LABEL.cluster]: cluster.metadata.name });
   const paths = selectLastDurablePaths(backups, { cluster, now, ...location });
-  for (const { namespace, backup: name, path = "" } of replays) {
-    const ref = { apiVersion: API_VERSION, kind: MYSQLBACKUP_KIND, namespace };
-    const backup = name === undefined ? undefined : await kube.get<MySQLBackup>({ ...ref, name });
-    if (backup?.spec.method !== "dump") paths.push(joinStorePath(backup?.status?.path ?? path));
+  const store = cluster.spec.backup?.stores?.find(({ name }) => name === location.store);
+  const isInFolder = (path: string): boolean => getPathFolder(path) === location.folder;
+  for (const reader of readers) {
+    const { namespace, source } = reader;
+    if (source.to === undefined && source.skipGtids === undefined) continue;
+    if (source.backup === undefined && !isInFolder(joinStorePath(source.path))) continue;
+    if (await holdsBackRetention(context, reader, { owner: cluster, store }))
+      paths.push(await findReplayBase(kube, namespace, source));
   }
-  return [...new Set(paths.filter((path) => getPathFolder(path) === location.folder))].sort();
-}
-
-interface Replay extends BackupReference {
-  readonly namespace: string;
-}
-
-interface RestoreRequests {
-  readonly restores: readonly MySQLRestore[];
-  readonly clusters: readonly MySQLCluster[];
-  readonly schedules: readonly MySQLBackupSchedule[];
-}
-
-const PHASES_BEFORE_REPLAY_ENDS = ["Pending", "Preparing", "Replaying"];
-
-/** Returns the sources of the restores and restore tests that read an archive, or are waiting to. */
-function listReplays({ restores, clusters, schedules }: RestoreRequests): readonly Replay[] {
-  const specs = [
-    ...restores
-      .filter(({ status }) => PHASES_BEFORE_REPLAY_ENDS.includes(status?.phase ?? "Pending"))
-      .map(({ metadata, spec }) => ({ ...spec, namespace: metadata.namespace })),
-    ...clusters
-      .filter((cluster) => !hasEverHadPrimary(cluster))
-      .map(({ metadata, spec }) => ({ ...spec.bootstrap?.restore, namespace: metadata.namespace })),
-  ];
-  const tests = schedules.flatMap(({ metadata: { namespace }, status }) => {
+  for (const { metadata, status } of await list<MySQLBackupSchedule>(MYSQLBACKUPSCHEDULE_KIND)) {
     const backup = status?.restoreTest?.current?.backup;
-    return backup === undefined ? [] : [{ namespace, backup }];
-  });
-  return [...specs.filter(({ to, skipGtids }) => to !== undefined || skipGtids !== undefined), ...tests];
+    if (backup !== undefined && allowsNamespace(cluster, metadata.namespace))
+      paths.push(await findReplayBase(kube, metadata.namespace, { backup }));
+  }
+  return [...new Set(paths.filter(isInFolder))].sort();
+}
+
+/** Returns the path of the backup or folder, or an empty string if no replay can start from it. */
+async function findReplayBase(
+  kube: HoldContext["kube"],
+  namespace: string,
+  { backup: name, path }: BackupReference,
+): Promise<string> {
+  const ref = { apiVersion: API_VERSION, kind: MYSQLBACKUP_KIND, namespace };
+  const backup = name === undefined ? undefined : await kube.get<MySQLBackup>({ ...ref, name });
+  return backup?.spec.method === "dump" ? "" : joinStorePath(backup?.status?.path ?? path);
 }
 
 /**

@@ -17,7 +17,10 @@ import type { ObjectControllerDependencies } from "../../core/records/objectCont
 import { getRecordClusterKey } from "../../core/records/openRecords";
 import { takeRoundRobinByNamespace } from "../../core/records/roundRobin";
 import type { BackupReconcilerDependencies } from "./kind";
-import { findBackupTimelineStart, findProtectedBackups, isNeededByRestore } from "./protection";
+import { findBackupTimelineStart, findProtectedBackups, mayReadBackup } from "./protection";
+import { holdsBackRetention, listStoreReaders, type StoreReader } from "../jobs/retentionHolds";
+import { getRecordedBackupStore } from "../jobs/restoreSource";
+import { getClusterNamespace } from "../../../api/kinds/object";
 
 const MAX_STATUS_WRITES_PER_SWEEP = 50;
 const RESTORE_TYPE = { apiVersion: API_VERSION, kind: MYSQLRESTORE_KIND } as const;
@@ -68,9 +71,10 @@ export class BackupDeletionGuard {
     const restores = await this.listRestores(now);
     // A list of all namespaces silently skips one that denies access.
     const nearby = await kube.list<Restore>({ ...RESTORE_TYPE, namespace: first.metadata.namespace });
+    const readers = listStoreReaders([...restores, ...nearby], clusters);
     const deleted: MySQLBackup[] = [];
     for (const backup of expired) {
-      if (isNeededByRestore(backup, [...restores, ...nearby], clusters)) continue;
+      if (await this.isNeededByRestore(backup, readers, now)) continue;
       if (backup.status?.phase === "Succeeded" && !(await this.isStillReplaced(backup))) continue;
       // deletionPolicy applies only to manual deletion.
       const ref = toObjectRef(backup);
@@ -80,6 +84,22 @@ export class BackupDeletionGuard {
       deleted.push(backup);
     }
     return deleted;
+  }
+
+  private async isNeededByRestore(
+    backup: MySQLBackup,
+    readers: readonly StoreReader[],
+    now: Date,
+  ): Promise<boolean> {
+    const { kube } = this.dependencies;
+    // A cluster that no longer exists trusts only its own namespace.
+    const metadata = { name: backup.spec.cluster, namespace: getClusterNamespace(backup) };
+    const owner = this.caches.getCluster?.(getRecordClusterKey(backup)) ?? { metadata };
+    const retained = { owner, store: getRecordedBackupStore(backup) };
+    for (const reader of readers)
+      if (mayReadBackup(reader, backup) && (await holdsBackRetention({ kube, now }, reader, retained)))
+        return true;
+    return false;
   }
 
   /** The deletions of one sweep have the same `now`, and share this list. */

@@ -1,7 +1,6 @@
 /** Decides which MySQLBackups neither `keep` nor `expires` may delete (ADR 0076). Pure. */
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
-import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import { joinStorePath } from "../../../api/kinds/storeLocation";
 import {
   findTimelineStart,
@@ -15,9 +14,8 @@ import {
   isBackupAvailable,
 } from "../../../api/plan/recoverableBackups";
 import { formatQualifiedName } from "../../../api/kinds/access";
-import { hasEverHadPrimary } from "../../core/cluster/cluster";
 import { getRecordClusterKey } from "../../core/records/openRecords";
-import type { BackupReference } from "../jobs/restoreSource";
+import type { StoreReader } from "../jobs/retentionHolds";
 
 /** Looks up a cluster by "namespace/name". Returns null if it does not exist and undefined if that is unknown. */
 export type CachedClusterLookup = (key: string) => MySQLCluster | null | undefined;
@@ -79,28 +77,11 @@ export function findBackupTimelineStart(
   return findTimelineStart(describeBackupResource(backup), cluster ? getCurrentHistory(cluster) : undefined);
 }
 
-/** Once a restore has swapped the data, it no longer reads the backup. */
-const PHASES_THAT_NEED_BACKUP = ["Pending", "Preparing", "Replaying", "Swapping"];
-
-/** Whether a MySQLRestore or a new cluster is restoring the backup, or is waiting to do so. */
-export function isNeededByRestore(
+/** A restore from a folder can choose any backup in it. */
+export const mayReadBackup = (
+  { namespace, source: { backup, path } }: StoreReader,
   { metadata, status }: MySQLBackup,
-  restores: readonly MySQLRestore[],
-  clusters: readonly MySQLCluster[],
-): boolean {
-  // A restore from a folder can choose any backup in it.
-  const refersToBackup = (namespace: string, { backup, path }: BackupReference = {}): boolean =>
-    backup === undefined
-      ? path !== undefined && `${status?.path}/`.startsWith(`${joinStorePath(path).replace(/\/base$/, "")}/`)
-      : backup === metadata.name && namespace === metadata.namespace;
-  return (
-    restores.some(
-      (one) =>
-        PHASES_THAT_NEED_BACKUP.includes(one.status?.phase ?? "Pending") &&
-        refersToBackup(one.metadata.namespace, one.spec),
-    ) ||
-    clusters.some(
-      (one) => !hasEverHadPrimary(one) && refersToBackup(one.metadata.namespace, one.spec.bootstrap?.restore),
-    )
-  );
-}
+): boolean =>
+  backup === undefined
+    ? path !== undefined && `${status?.path}/`.startsWith(`${joinStorePath(path).replace(/\/base$/, "")}/`)
+    : backup === metadata.name && namespace === metadata.namespace;

@@ -191,7 +191,7 @@ const ACTIONS: Actions = {
     simulation.log(`start a slow ${description}`);
     const { name: backup, path } = restored.base;
     const objects = [
-      resources.buildRestorePod(path),
+      resources.buildRestorePod(path, kind),
       ...resources.buildRestoreRequests(kind, { backup, to }),
     ];
     simulation.restore = { description, objectKeys: restored.objectKeys, objects };

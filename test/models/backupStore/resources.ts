@@ -1,11 +1,17 @@
 /** Builds the Kubernetes objects that a user, or Kubernetes itself, would create. */
-import { ANNOTATION, CLEANUP_FINALIZER, LABEL, MANAGER_NAME } from "../../../api/kinds/labels";
+import {
+  ANNOTATION,
+  buildClusterLabels,
+  CLEANUP_FINALIZER,
+  LABEL,
+  MANAGER_NAME,
+} from "../../../api/kinds/labels";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { MySQLBackupSchedule } from "../../../api/kinds/mysqlbackupschedule";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";
 import type { RestoreTarget } from "../../../api/wire/backups";
-import type { KubeObject } from "../../../lib/kube/objects";
+import type { KubeObject, Pod } from "../../../lib/kube/objects";
 import type { FakeKube } from "../../kit/controller/fakes";
 import type { BackupTemplate, RestoreKind, ScheduleSettings } from "./steps";
 
@@ -98,13 +104,20 @@ export function buildRestoreRequests(
 }
 
 /** The pod of a Job that restores the backup at `path`. */
-export const buildRestorePod = (path: string): KubeObject => ({
+export const buildRestorePod = (path: string, kind: RestoreKind): Pod => ({
   apiVersion: "v1",
   kind: "Pod",
   metadata: {
     name: "restore",
     namespace: NAMESPACE,
-    labels: { [LABEL.managedBy]: MANAGER_NAME, "batch.kubernetes.io/job-name": "restore" },
+    labels: {
+      ...buildClusterLabels(
+        kind === "restore into a new cluster" ? "restored" : "shop",
+        kind === "restore test" ? "restore-test" : "restore",
+      ),
+      "batch.kubernetes.io/job-name": "restore",
+    },
     annotations: { [ANNOTATION.job]: JSON.stringify({ store: { kind: "s3" }, data: "/data", path }) },
   },
+  status: { phase: "Running" },
 });
