@@ -97,7 +97,9 @@ test("a custom procedure waits for its precondition and for earlier operations",
   requestOperation("second");
   await harness.reconcile();
   expect(harness.getProgressMessage("first")).toBe("Waiting for a primary to ring.");
-  expect(harness.getProgressMessage("second")).toBe("Waiting for MySQLOperation first to finish.");
+  expect(harness.getProgressMessage("second")).toBe(
+    "Waiting for MySQLOperation first to finish (to cancel it, set its spec.cancel: true).",
+  );
 });
 
 test("a custom procedure can be cancelled while it runs and while its cluster is paused", async () => {

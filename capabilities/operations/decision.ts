@@ -11,14 +11,14 @@ import {
 import type { ObservedInstance } from "../core/cluster/instance";
 import type { ClusterMembers } from "../core/cluster/members/members";
 import { SITE_PHASE } from "../../api/wire/site";
+import type { WaitLookup } from "../core/status/findWait";
 
 export interface OperationSituation {
   readonly operation: DefaultedOperation;
   readonly cluster: DefaultedCluster;
   readonly instances: readonly ObservedInstance[];
   readonly members: ClusterMembers;
-  /** A membership change that has to finish first. */
-  readonly blockingActivity?: string;
+  readonly findWait: WaitLookup;
   /** The last disruptive action, if its effect has not been observed yet. */
   readonly pendingDisruption?: string;
   readonly now: Date;

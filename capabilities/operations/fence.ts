@@ -137,12 +137,13 @@ function findRejection(situation: OperationSituation, name: string): OperationOu
 }
 
 function findBlocker(
-  { operation, members, blockingActivity, pendingDisruption }: OperationSituation,
+  { operation, members, findWait, pendingDisruption }: OperationSituation,
   name: string,
 ): string | undefined {
   if (pendingDisruption !== undefined) return pendingDisruption;
   if (operation.spec.force) return undefined;
-  if (blockingActivity !== undefined) return blockingActivity;
+  const other = findWait("memberChange");
+  if (other !== undefined) return other;
   if (!members.leader) return "a primary";
   const instance = members.all.find((one) => one.name === name);
   return instance && members.canTolerateLossOf(instance)

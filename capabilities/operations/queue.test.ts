@@ -18,7 +18,9 @@ test("the older of two operations runs first, and the other reports what it is w
   harness.createOperation("a-second", { type: "switchover" });
   await harness.reconcile();
   expect([phase("b-first"), phase("a-second")]).toEqual(["Running", "Queued"]);
-  expect(harness.getProgressMessage("a-second")).toBe("Waiting for MySQLOperation b-first to finish.");
+  expect(harness.getProgressMessage("a-second")).toBe(
+    "Waiting for MySQLOperation b-first to finish (to cancel it, set its spec.cancel: true).",
+  );
   expect(harness.events("Queued")).toHaveLength(1);
   harness.electPrimary("shop-1", 2);
   await harness.reconcile();

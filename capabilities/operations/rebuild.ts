@@ -23,7 +23,6 @@ import { type MySQLOperation, getReplacedInstanceName } from "../../api/kinds/my
 import { formatCount } from "../../utils/formatCount";
 import { isStopRequested } from "../core/cluster/cluster";
 import { shouldWaitForMember, isMemberPodBlocked } from "../core/reconciler/podBlockers";
-import { planRollingRestart } from "../core/restarts/restarts";
 import {
   buildRefusedOutcome,
   findReadinessWait,
@@ -96,12 +95,6 @@ export const rebuildProcedure = {
   },
   begin(situation) {
     const names = listTargets(situation);
-    const { inPlaceRestore: { name = "", preRestoreDataOn = "" } = {} } = situation;
-    // The volume that holds the data from before an in-place restore must not be deleted.
-    if (names.includes(preRestoreDataOn))
-      return {
-        waitsFor: `MySQLRestore ${name} to be concluded (${preRestoreDataOn} holds the data from before the restore)`,
-      };
     const pending = (name: string): OperationStepState => ({ name, phase: "Pending" });
     return {
       steps: names.flatMap((name) => [pending(nameWipeStep(name)), pending(nameCopyStep(situation, name))]),
@@ -360,20 +353,16 @@ function findRejection(situation: OperationSituation, instance: ObservedInstance
 
 /** Finds what the deletion of a volume has to wait for. */
 function findBlocker(situation: OperationSituation, instance: ObservedInstance): string | undefined {
-  const { members, blockingActivity, pendingDisruption } = situation;
+  const { members, findWait, pendingDisruption } = situation;
   const { name } = instance;
   if (!members.leader) return "a primary";
-  // A member that is being added may be waiting for this repair.
-  const isRepair = members.assessments.some((one) => one.name === name && needsRepair(one));
-  if (blockingActivity !== undefined && (!isRepair || members.pendingChange)) return blockingActivity;
   if (pendingDisruption !== undefined) return pendingDisruption;
   if (isMemberPodBlocked(instance)) return instance.target?.blockedBy;
-  if (
-    !isRepair &&
-    isRollingRestartPending(situation) &&
-    describeReadinessWait(instance, situation) === undefined
-  )
-    return "the rolling restart to finish";
+  // A member that is being added may be waiting for this repair.
+  const isRepair = members.assessments.some((one) => one.name === name && needsRepair(one));
+  const isHealthy = !isRepair && describeReadinessWait(instance, situation) === undefined;
+  const other = findWait(isHealthy ? "rebuild" : "memberChange");
+  if (other !== undefined && (!isRepair || members.pendingChange)) return other;
   return (
     describeQuorumWait(situation, instance) ??
     (isRepair ? describeCloneWait(situation, name) : describeWaitForOthers(situation, name))
@@ -401,13 +390,6 @@ function describeWaitForOthers(situation: OperationSituation, name: string): str
   const skipped = [name, ...members.assessments.filter(needsRebuild).map((one) => one.name)];
   const others = members.all.filter((one) => !skipped.includes(one.name) && shouldWaitForMember(one));
   return findReadinessWait(others, situation);
-}
-
-/** Uses the observed pods, because the status does not yet reflect a change that has just been made. */
-function isRollingRestartPending({ cluster, members }: OperationSituation): boolean {
-  if (cluster.spec.update.strategy !== "rolling") return false;
-  const { outdated } = planRollingRestart(members.all);
-  return [...outdated.keys()].some((one) => !isMemberPodBlocked(one));
 }
 
 export function determineStage(situation: RebuildSituation, name: string): RebuildStage {

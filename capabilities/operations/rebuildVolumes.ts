@@ -36,8 +36,6 @@ export interface RebuildFacts {
   readonly backup?: RebuildBackupChoice;
   /** The progress message of each volume that is being restored, by instance. */
   readonly volumePopulation?: ObservedClusterState["volumePopulation"];
-  /** An in-place restore that has not been concluded. */
-  readonly inPlaceRestore?: ObservedClusterState["inPlaceRestore"];
 }
 
 export type RebuildSituation = OperationSituation & RebuildFacts;
@@ -83,14 +81,13 @@ export async function readRebuildFacts(
   { operation, members }: OperationSituation,
 ): Promise<RebuildFacts> {
   const { instances = [], from } = operation.spec.rebuild ?? {};
-  const { volumePopulation, inPlaceRestore } = context.observed;
+  const { volumePopulation } = context.observed;
   const claims = await readClaims(context, instances);
   const backup = from === "backup" ? await findRebuildBackup(context, members.leader?.purged) : undefined;
   return {
     claims,
     ...(backup && { backup }),
     ...(volumePopulation && { volumePopulation }),
-    ...(inPlaceRestore && { inPlaceRestore }),
   };
 }
 

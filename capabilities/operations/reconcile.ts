@@ -14,7 +14,6 @@ import { getRecordStoreFromContext, setRecordOwner, writeRecordStatus } from "..
 import type { ReconcileContext } from "../core/reconciler/context";
 import type { ObservedClusterState } from "../core/reconciler/observed";
 import { describePendingDisruption } from "../core/reconciler/pendingEffects";
-import { describeScalingWait } from "../core/status/scaling";
 import {
   buildRefusedOutcome,
   buildTimeoutOutcome,
@@ -40,6 +39,7 @@ import {
   type OperationDependencies,
   type OperationStore,
 } from "./store";
+import { describeOperationWait, findWait, isRolloutHeldByRestore } from "../core/status/findWait";
 
 export async function reconcileOperations(
   context: ReconcileContext,
@@ -50,21 +50,25 @@ export async function reconcileOperations(
   if (!store) return {};
   const waiting = await listUnfinishedOperations(store);
   const nextWindow = describeMaintenanceWindowWait(context.cluster, context.now);
-  // An operation that is waiting for a maintenance window does not block the others.
+  // An operation that is waiting for a maintenance window or a restore does not block the others.
   const findAwaitedWindow = ({ spec }: DefaultedOperation) => (spec.at === "window" ? nextWindow : undefined);
   const due = waiting.filter((one) => isOperationRunning(one) || findAwaitedWindow(one) === undefined);
-  const first = selectActiveOperation(due, context);
+  const first = selectActiveOperation(
+    due.filter((one) => findHold(context, one) === undefined),
+    context,
+  );
+  const turn = describeOperationWait(first?.metadata.name ?? "");
   const { metadata } = context.cluster;
   for (const operation of waiting) {
     if (operation === first) continue;
     if (isOperationRunning(operation)) {
-      await reportPause(store, operation, first);
+      await reportPause(store, operation, turn);
       continue;
     }
-    const waitsFor = findAwaitedWindow(operation) ?? `MySQLOperation ${first?.metadata.name} to finish`;
+    const waitsFor = findAwaitedWindow(operation) ?? findHold(context, operation) ?? turn;
     await queueOperation(store, await setRecordOwner(store, operation, metadata), waitsFor);
   }
-  if (!first) return {};
+  if (!first) return observeHeldOperations(due);
   const active = await setRecordOwner(store, first, metadata);
   const decision = await advanceOperation({ context, store, dependencies }, active);
   const { finalOutcome, awaitsRollout, storedOperation = active } = decision ?? {};
@@ -80,6 +84,7 @@ export async function reconcileOperations(
         .filter((one) => one !== first || !finalOutcome)
         .flatMap((one) => listUnfinishedRebuildTargets(one === first ? storedOperation : one)),
       name: active.metadata.name,
+      state: classifyOperation(context, decision),
       ...(decision && selectDisruptions(decision)),
       awaitsRollout,
       ...(finalOutcome && { finishOperation: () => finishOperation(store, storedOperation, finalOutcome) }),
@@ -88,6 +93,33 @@ export async function reconcileOperations(
       isNamed(one) && one.target ? { ...one, target: { ...one.target, restart: request } } : one,
     ),
   };
+}
+
+const isStart = ({ spec }: DefaultedOperation): boolean => spec.type === "start" || spec.type === "unfence";
+
+/** Returns what keeps an operation from starting, other than its place in the queue. */
+function findHold(context: ReconcileContext, operation: DefaultedOperation): string | undefined {
+  if (isOperationRunning(operation)) return undefined;
+  const [volumeWait] = listUnfinishedRebuildTargets(operation).flatMap(
+    (name) => findWait(context, "volumeRemoval", name) ?? [],
+  );
+  return findWait(context, isStart(operation) ? "start" : "nextOperation") ?? volumeWait;
+}
+
+function observeHeldOperations(held: readonly DefaultedOperation[]): Partial<ObservedClusterState> {
+  const [first] = held;
+  const rebuilding = held.flatMap(listUnfinishedRebuildTargets);
+  return first ? { operation: { name: first.metadata.name, state: "held", rebuilding } } : {};
+}
+
+/** An operation is idle in the reconcile that ends it, so that a waiting restore goes before the next operation. */
+function classifyOperation(
+  context: ReconcileContext,
+  decision: RecordedDecision | undefined,
+): ObservedClusterState["operation"]["state"] {
+  if (!decision || decision.finalOutcome || isStart(decision.storedOperation)) return "idle";
+  const needsRollout = decision.awaitsRollout === true || decision.instancesToRestart !== undefined;
+  return needsRollout && isRolloutHeldByRestore(context) ? "held" : "running";
 }
 
 const requestAgentUpdate = (decision: OperationDecision | undefined): Partial<ObservedClusterState> =>
@@ -106,13 +138,13 @@ const selectDisruptions = ({
 async function reportPause(
   store: OperationStore,
   operation: DefaultedOperation,
-  active: DefaultedOperation | undefined,
+  turn: string,
 ): Promise<void> {
   const { spec, status = {} } = operation;
   const cancellation = spec.cancel
     ? ". The cancellation takes effect afterwards, because it may have to undo steps"
     : "";
-  const waitsFor = `MySQLOperation ${active?.metadata.name} to finish${cancellation}`;
+  const waitsFor = `${turn}${cancellation}`;
   await writeRecordStatus(
     store,
     operation,
@@ -172,7 +204,7 @@ async function advanceOperation(
 
 /** Returns the running operation, or undefined if it has ended or has to wait. */
 async function ensureStarted(
-  { context: { cluster, observed }, store, dependencies }: OperationRun,
+  { context: { cluster }, store, dependencies }: OperationRun,
   procedure: OperationProcedure,
   situation: OperationSituation,
 ): Promise<DefaultedOperation | undefined> {
@@ -184,11 +216,7 @@ async function ensureStarted(
   if (cancel === true) return finish(CANCELLED_BEFORE_START);
   const refused = formatAdmissionDenial(dependencies.validate(operation, cluster));
   if (refused !== undefined) return finish(buildRefusedOutcome(refused));
-  const { inPlaceRestore } = observed;
-  // Pods must not be disrupted while an in-place restore swaps the data.
-  const startDecision = inPlaceRestore?.isSwapping
-    ? { waitsFor: `MySQLRestore ${inPlaceRestore.name} to swap in the restored data` }
-    : procedure.begin(situation);
+  const startDecision = procedure.begin(situation);
   if (!("waitsFor" in startDecision))
     return writeRecordStatus(store, operation, buildStartedOperationStatus(operation, startDecision, now));
   if (hasOperationTimedOut(operation, now))
@@ -249,7 +277,6 @@ function decide(procedure: OperationProcedure, situation: OperationSituation): O
 function buildSituation(context: ReconcileContext, operation: DefaultedOperation): OperationSituation {
   const { cluster, members, observed, now } = context;
   const { instances = [] } = observed;
-  const blockingActivity = describeScalingWait(context);
   const pendingDisruption = describePendingDisruption(context);
   return {
     operation,
@@ -257,7 +284,7 @@ function buildSituation(context: ReconcileContext, operation: DefaultedOperation
     instances,
     members,
     now,
-    ...(blockingActivity !== undefined && { blockingActivity }),
+    findWait: (activity, instance) => findWait(context, activity, instance),
     ...(pendingDisruption !== undefined && { pendingDisruption }),
   };
 }

@@ -76,7 +76,9 @@ test("a repair overtakes a restart that waits for it, but not another repair", a
     "Running",
     "Queued",
   ]);
-  expect(harness.getProgressMessage("restart")).toBe("Waiting for MySQLOperation first to finish.");
+  expect(harness.getProgressMessage("restart")).toBe(
+    "Waiting for MySQLOperation first to finish (to cancel it, set its spec.cancel: true).",
+  );
   harness.cancel("restart");
   await harness.reconcile();
   expect(harness.getProgressMessage("restart")).toContain("The cancellation takes effect afterwards");

@@ -179,6 +179,16 @@ describe("change plan", () => {
       ["plan: manual restart: shop-2, shop-0, switchover, shop-1 (image)", DOWNTIME],
     ],
     [
+      "the effect of a restart on backups",
+      { backup: { stores: [{ name: "main", s3: { bucket: "shop" } }] } },
+      { backup: { stores: [{ name: "main", s3: { bucket: "shop" } }] }, image: "x" },
+      [
+        "plan: restart: shop-2, shop-0, switchover, shop-1 (image)",
+        "plan: backups: restarts wait up to 30 minutes for a running backup; an interrupted backup is retried",
+        DOWNTIME,
+      ],
+    ],
+    [
       "a canary, a settle time and a manual switchover",
       { update: { canary: 1, settle: "5m", primary: "manual" } },
       { update: { canary: 1, settle: "5m", primary: "manual" }, image: "x" },

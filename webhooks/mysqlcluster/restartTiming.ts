@@ -6,6 +6,7 @@ import { isAnyWindowOpen, findNextWindow } from "../../api/plan/windows";
 import { createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";
 import { formatCount } from "../../utils/formatCount";
 import { formatPlanTime } from "./planFormat";
+import { BACKUP_WAIT_MINUTES } from "../../api/plan/waitTable";
 
 type Spec = DefaultedMySQLClusterSpec;
 
@@ -25,8 +26,33 @@ export function describeRestartTiming(
     ...parallel.map((line) => createPlanEntry(["spec", "readReplicas"], line)),
     ...(now ? describeWindowWait(steps, spec, now) : []),
     ...policy,
+    ...describeEffectOnBackups(classifyDisruption(steps), spec).map((line) =>
+      createPlanEntry(["spec", "backup"], line),
+    ),
     ...describeManualReadOnlyChange(steps, spec),
   ];
+}
+
+/** Only a rolling restart waits for a backup (api/plan/waitTable.ts). */
+export type BackupDisruption = "rollingRestart" | "immediate";
+
+function classifyDisruption(steps: readonly ChangePlanStep[]): BackupDisruption | undefined {
+  if (findPlanStep(steps, "restart")?.isOnDelete === false || findPlanStep(steps, "replaceVolume"))
+    return "rollingRestart";
+  return steps.some(({ action }) => action === "stop" || action === "remove") ? "immediate" : undefined;
+}
+
+/** The line does not depend on whether a backup is running, because one may start before the change is applied. */
+export function describeEffectOnBackups(
+  disruption: BackupDisruption | undefined,
+  { backup }: Pick<MySQLClusterSpec, "backup">,
+): string[] {
+  if (disruption === undefined || !backup?.stores?.length) return [];
+  const wait =
+    disruption === "rollingRestart"
+      ? `restarts wait up to ${BACKUP_WAIT_MINUTES} minutes for a running backup; `
+      : "";
+  return [`backups: ${wait}an interrupted backup is retried`];
 }
 
 /** Returns a line for each read pool in which several of the `restarted` members restart at once. */

@@ -2,6 +2,7 @@ import type { MySQLOperation } from "../../api/kinds/mysqloperation";
 import { createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";
 import { getClusterWithMembers, type OperationAdmissionChange } from "./facts";
 import { RULES_BY_OPERATION_TYPE } from "./rulesByType";
+import { describeEffectOnBackups, type BackupDisruption } from "../mysqlcluster/restartTiming";
 
 /** Returns the plan of a new operation, or the effect of cancelling an existing one. */
 export function describeOperationPlan({
@@ -25,7 +26,15 @@ export function describeOperationPlan({
     first === undefined
       ? []
       : [`queue: this operation waits for MySQLOperation ${first} to finish${exception}`];
-  return [...queueLines, ...lines, ...describeWindow(next, facts)].map((line) => createPlanEntry(path, line));
+  const backupLines = describeEffectOnBackups(classifyDisruption(next), facts.cluster?.spec ?? {});
+  return [...queueLines, ...lines, ...backupLines, ...describeWindow(next, facts)].map((line) =>
+    createPlanEntry(path, line),
+  );
+}
+
+function classifyDisruption({ spec: { type, force } }: MySQLOperation): BackupDisruption | undefined {
+  if (type === "upgrade" || type === "reconfigure" || (type === "restart" && !force)) return "rollingRestart";
+  return ["restart", "rebuild", "fence", "stop"].includes(type) ? "immediate" : undefined;
 }
 
 /** The operations that can restart an instance, switch over or replace a volume as routine maintenance. */

@@ -123,18 +123,16 @@ describe("B5: a backup is tied to the lifetime of one source pod", () => {
     harness.kube.update(pod, { metadata: { uid: "another" } });
   };
 
-  test("fails immediately when the source pod is replaced, deletes the partial data and starts the next backup", async () => {
+  test("ends the attempt when the source pod is replaced, deletes the partial data and starts the next backup", async () => {
     harness.createBackup("weekly");
+    const { path } = harness.backup("nightly")?.status ?? {};
     replaced("shop-1-0");
     await harness.reconcile();
-    expect(harness.describeBackup("nightly")).toBe(
-      "Failed: The pod of source instance shop-1 was deleted during the backup.",
+    expect(harness.describeBackup("nightly")).toContain(
+      "Pending: Attempt 1 failed: The pod of source instance shop-1 was deleted during the backup. Retrying at",
     );
-    expect(harness.events("Failed")).toEqual([
-      "The pod of source instance shop-1 was deleted during the backup.",
-    ]);
     const rest = harness.jobs().find(({ metadata }) => metadata.name === `${expectedJobName(1)}-rest`);
-    expect(harness.getJobConfig(rest!)).toMatchObject({ path: harness.backup("nightly")?.status?.path });
+    expect(harness.getJobConfig(rest!)).toMatchObject({ path });
     expect(harness.jobs().map(({ metadata }) => metadata.name)).toEqual([
       `${expectedJobName(1)}-rest`,
       expectedJobName(2, "weekly"),
@@ -278,8 +276,12 @@ describe("the backup queue", () => {
     harness.createBackup("second");
     await harness.reconcile();
     expect(harness.jobs()).toHaveLength(1);
-    expect(harness.describeBackup("second")).toBe("Pending: Waiting for MySQLBackup first to finish.");
-    expect(harness.events("Queued")).toEqual(["Waiting for MySQLBackup first to finish."]);
+    expect(harness.describeBackup("second")).toBe(
+      "Pending: Waiting for MySQLBackup first to finish (to cancel it, delete it).",
+    );
+    expect(harness.events("Queued")).toEqual([
+      "Waiting for MySQLBackup first to finish (to cancel it, delete it).",
+    ]);
   });
 
   test("skips a backup that cannot start, and fails it at its deadline", async () => {
@@ -294,7 +296,7 @@ describe("the backup queue", () => {
     harness.nowMs += 3_600_000;
     await harness.reconcile();
     expect(harness.describeBackup("lost")).toBe(
-      "Failed: The backup timed out before starting, while waiting for MySQLBackup second to finish.",
+      "Failed: The backup timed out before starting, while waiting for MySQLBackup second to finish (to cancel it, delete it).",
     );
   });
 

@@ -62,7 +62,7 @@ describe("backups during an in-place restore", () => {
     harness.createBackup("after");
     await harness.reconcile();
     expect(harness.describeBackup("after")).toBe(
-      "Pending: Waiting for MySQLRestore back to finish swapping the data.",
+      "Pending: Waiting for MySQLRestore back to finish swapping the data (if it stalls, follow the advice in its status).",
     );
     await completeSwap(); // The member is now the primary, but its cluster ID is not recorded yet.
     expect(harness.backup("after")?.status?.path).toBeUndefined();

@@ -17,11 +17,10 @@ export interface CurrentClusterIdentity {
 }
 
 /** Returns what a backup must wait for so that the data it copies matches the recorded cluster ID. */
-export function findDataSwapWait(
-  { clusterId, inPlaceRestore }: Omit<CurrentClusterIdentity, "folder">,
+export function findClusterIdWait(
+  clusterId: string,
   instances: readonly ObservedInstance[],
 ): string | undefined {
-  if (inPlaceRestore?.isSwapping) return `MySQLRestore ${inPlaceRestore.name} to finish swapping the data`;
   const other = instances.find(
     ({ member }) =>
       member !== undefined && reportsPrimaryRole(member) && (member.clusterId ?? clusterId) !== clusterId,

@@ -1,7 +1,7 @@
 /** Decides the next action for a started backup from the state of its Job. Pure. */
 import { ANNOTATION } from "../../../api/kinds/labels";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
-import type { DefaultedCluster } from "../../core/cluster/cluster";
+import { isStopRequested, type DefaultedCluster } from "../../core/cluster/cluster";
 import type { ObservedInstance } from "../../core/cluster/instance";
 import type { Job } from "../jobs/jobs";
 import type { SuccessfulJobResult } from "../jobs/progress";
@@ -55,12 +55,30 @@ const giveUp = (reason: BackupFailureReason, message: string): BackupJobAction =
 const describeWait = (jobState: BackupJobObservation["jobState"]): string =>
   jobState.kind === "waiting" ? ` while waiting for ${jobState.cause}` : "";
 
-/** A backup needs its source pod until the data is fully copied. */
-function describeLostSource({ instances, backup, job, jobState }: BackupJobObservation): string | undefined {
-  const step = jobState.kind === "running" ? (jobState.progress?.phase ?? "starting") : "starting";
-  // A snapshot is taken before its Job is created.
-  const isTaken = backup.status?.snapshot !== undefined;
-  if (!instances || isTaken || !["starting", "copying"].includes(step)) return undefined;
+/** A backup needs its source pod until the data is fully copied. A snapshot is taken before its Job is created. */
+export function needsSource({
+  backup: { status },
+  jobState,
+}: Pick<BackupJobObservation, "backup" | "jobState">): boolean {
+  const step = jobState.kind === "running" ? jobState.progress?.phase : status?.progress?.step;
+  return status?.snapshot === undefined && ["starting", "copying"].includes(step ?? "starting");
+}
+
+/**
+ * Whether other work on the cluster may have caused the failure, so that another attempt is likely to succeed. After
+ * a data swap, the data that was to be backed up is no longer there.
+ */
+export function wasBackupInterrupted(observation: BackupJobObservation): boolean {
+  const { backup, cluster, instances, currentIdentity } = observation;
+  if (!needsSource(observation) || describeDataSwapInterruption(backup, currentIdentity)) return false;
+  if (isStopRequested(cluster) || describeLostSource(observation)) return true;
+  const source = instances?.find(({ name }) => name === backup.status?.source);
+  return source !== undefined && (source.pod?.terminating === true || source.member?.mysqld !== "running");
+}
+
+function describeLostSource(observation: BackupJobObservation): string | undefined {
+  const { instances, backup, job } = observation;
+  if (!instances || !needsSource(observation)) return undefined;
   const source = backup.status?.source ?? "";
   const pod = instances.find(({ name }) => name === source)?.pod?.uid;
   if (pod === job.metadata.annotations?.[ANNOTATION.source]) return undefined;

@@ -1,6 +1,6 @@
 /**
- * Monitors a backup's Job until it finishes, and cleans up afterwards. The backup fails as soon as the Job's
- * pod or the source pod is gone, and the next backup chooses its source again.
+ * Monitors a backup's Job until it finishes, and cleans up afterwards. An attempt fails as soon as the Job's
+ * pod or the source pod is gone, and the next attempt chooses its source again.
  */
 import type { StoreJobConfig } from "../../../api/wire/backups";
 import { buildClusterLabels } from "../../../api/kinds/labels";
@@ -16,7 +16,7 @@ import { CLEANUP_JOB_DEADLINE_SECONDS, buildStoreOnlyJob, type Job, type BackupJ
 import type { BackupHistoryCache } from "./historyCache";
 import { reportUnusableBase } from "./missingBase";
 import { derivePageCheck } from "./pageChecks";
-import { decideBackupJobAction } from "./jobOutcome";
+import { decideBackupJobAction, needsSource, wasBackupInterrupted } from "./jobOutcome";
 import type { CurrentClusterIdentity } from "./dataSwap";
 import type { BackupRecordStore } from "./kind";
 import {
@@ -43,6 +43,9 @@ import { getRecordedBackupStore } from "../jobs/restoreSource";
 import { deleteBackupSnapshot } from "./snapshot";
 import { getErrorMessage } from "../../../utils/errorMessage";
 
+/** These come on top of `job.retries`. A rolling restart can interrupt a backup on one replica after another. */
+const RETRIES_AFTER_INTERRUPTION = 5;
+
 export interface BackupMonitorContext {
   readonly store: BackupRecordStore;
   readonly historyCache: BackupHistoryCache;
@@ -56,7 +59,7 @@ export interface BackupMonitorContext {
 
 /** `waitsFor` is set when something blocks the Job's pod from starting. */
 export type BackupProgress =
-  | { readonly kind: "inProgress"; readonly waitsFor?: string }
+  | { readonly kind: "inProgress"; readonly waitsFor?: string; readonly isCopying?: boolean }
   | { readonly kind: "notStarted" | "ended" };
 
 export async function monitorBackup(
@@ -72,23 +75,24 @@ export async function monitorBackup(
     const isOver = backup.status.snapshot !== undefined && isOverdue(backup, cluster, now);
     if (!isOver) return { kind: "notStarted" };
     const message = `The backup exceeded its deadline. Last status: ${getStatusMessage(backup.status)}`;
-    return abandonAttempt(context, backup, "TimedOut", message);
+    return abandonAttempt(context, backup, { reason: "TimedOut", message });
   }
   if (!job) {
     const message = `Backup Job ${jobRef.name} was deleted before it finished.`;
-    return abandonAttempt(context, backup, "Error", message);
+    return abandonAttempt(context, backup, { reason: "Error", message });
   }
   const { jobState, pods } = await observeJob<SuccessfulJobResult>(kube, job, { jobRef, now });
   recordPageCheck(context, backup, jobState);
   const isPastDeadline = await checkDeadline(context, { backup, job, jobState, pods });
   const known = { ...(instances && { instances }), ...(currentIdentity && { currentIdentity }) };
-  const action = decideBackupJobAction({ backup, cluster, job, jobState, isPastDeadline, ...known });
+  const observation = { backup, cluster, job, jobState, isPastDeadline, ...known };
+  const action = decideBackupJobAction(observation);
   switch (action.kind) {
     case "succeed":
       await reportUnusableBase(context, backup, action.result.fullBecause);
       return finishBackup(context, backup, buildSucceededBackupStatus(backup, action.result, now));
     case "fail":
-      return abandonAttempt(context, backup, action.reason, action.message);
+      return abandonAttempt(context, backup, action, wasBackupInterrupted(observation));
     case "restart":
       await removeJob(kube, jobRef);
       return { kind: "notStarted" };
@@ -140,7 +144,7 @@ async function recordProgress(
   if (!progress) await grantProgressReporting(kube, job, { input, pods });
   if (jobState.kind !== "waiting") {
     await writeRecordStatus(store, backup, buildRunningBackupStatus(backup, progress, now));
-    return { kind: "inProgress" };
+    return { kind: "inProgress", isCopying: needsSource({ backup, jobState }) };
   }
   await recordWait(store, backup, jobState);
   await ensureJobDependencies(kube, job, input).catch((error: unknown) => {
@@ -166,8 +170,8 @@ async function recordWait(
 async function abandonAttempt(
   context: BackupMonitorContext,
   backup: MySQLBackup,
-  reason: BackupFailureReason,
-  message: string,
+  { reason, message }: { readonly reason: BackupFailureReason; readonly message: string },
+  wasInterrupted = false,
 ): Promise<BackupProgress> {
   const { store, cluster } = context;
   await removeJob(store.kube, getBackupJobRef(backup, cluster.metadata.namespace));
@@ -175,7 +179,8 @@ async function abandonAttempt(
   if (backup.status?.snapshot !== undefined)
     await deleteBackupSnapshot(store.kube, backup, cluster.metadata.namespace);
   const { retries = 0 } = cluster.spec.backup?.job ?? {};
-  if (reason === "Error" && (backup.status?.failures ?? 0) < retries) {
+  const limit = retries + (wasInterrupted ? RETRIES_AFTER_INTERRUPTION : 0);
+  if (reason === "Error" && (backup.status?.failures ?? 0) < limit) {
     const status = buildBackupRetryStatus(backup, message, store.now);
     await writeRecordStatus(store, backup, status);
     await emitRecordEvent(store, backup, "Failed", getStatusMessage(status));

@@ -6,7 +6,6 @@ import { getBackupFolder } from "../../../api/kinds/backupFolder";
 import { formatAdmissionDenial } from "../../../api/kinds/problem";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import { getCurrentHistory } from "../../../api/plan/recoverableBackups";
-import { isStopRequested } from "../../core/cluster/cluster";
 import {
   getRecordStoreFromContext,
   readOpenRecords,
@@ -17,9 +16,15 @@ import type { ReconcileContext } from "../../core/reconciler/context";
 import type { ObservedClusterState } from "../../core/reconciler/observed";
 import { startBackup, getBackupDeadlineMs, type BackupStartResult } from "./start";
 import { reconcileFinalBackup } from "./finalBackup";
-import { monitorBackup, rejectBackup, type BackupMonitorContext, type BackupProgress } from "./monitor";
+import { monitorBackup, rejectBackup, type BackupMonitorContext } from "./monitor";
 import type { BackupReconcilerDependencies, BackupRecordStore } from "./kind";
-import { isBackupInProgress, isBackupAwaitingRetry, buildWaitingBackupStatus } from "./status";
+import {
+  getEffectiveBackupMethod,
+  isBackupInProgress,
+  isBackupAwaitingRetry,
+  buildWaitingBackupStatus,
+} from "./status";
+import { findWait } from "../../core/status/findWait";
 
 export async function reconcileBackups(
   context: ReconcileContext,
@@ -29,7 +34,7 @@ export async function reconcileBackups(
   const key = `${namespace}/${name}`;
   const finalBackupWait = await reconcileFinalBackup({ kube, log, now }, cluster);
   const store = getRecordStoreFromContext(context, dependencies.openRecords);
-  const runningBackup = store && (await processQueue({ context, store, dependencies }));
+  const activity = store && (await processQueue({ context, store, dependencies }));
   dependencies.historyCache.setHistory(key, getCurrentHistory(cluster, clusterId));
   dependencies.historyCache.setVersion(key, cluster.status?.version);
   const summary = dependencies.historyCache.summariseCluster(cluster);
@@ -37,7 +42,7 @@ export async function reconcileBackups(
     dependencies.historyCache.getSnapshotLimitation(key) ?? cluster.status?.backup?.noSnapshots;
   const facts = { ...(finalBackupWait && { finalBackupWait }), ...(noSnapshots && { noSnapshots }) };
   return {
-    backups: { ...(summary && { summary }), ...(runningBackup !== undefined && { runningBackup }), ...facts },
+    backups: { ...(summary && { summary }), ...activity, ...facts },
   };
 }
 
@@ -47,24 +52,48 @@ interface QueueContext {
   readonly dependencies: BackupReconcilerDependencies;
 }
 
-/** Returns the name of the running backup, if any. */
-async function processQueue(work: QueueContext): Promise<string | undefined> {
+type BackupActivity = Pick<ObservedClusterState["backups"], "runningBackup" | "copy" | "hasBlockedBackup">;
+
+/** A backup whose Job exists, but whose pod cannot start. */
+interface BlockedBackup {
+  readonly backup: MySQLBackup;
+  readonly waitsFor: string;
+}
+
+async function processQueue(work: QueueContext): Promise<BackupActivity> {
   const { context, store } = work;
-  const monitorContext = buildMonitorContext(work);
   const open = await readOpenRecords(store);
-  const first = open.find(isBackupInProgress);
-  const progress = first && (await monitorBackup(monitorContext, first));
-  let ahead = first && progress && describeActiveBackup(first, progress);
-  const rest = open.filter((one) => one !== first);
-  for (const backup of first && progress?.kind === "notStarted" ? [first, ...rest] : rest) {
+  const monitorContext = buildMonitorContext(work);
+  const jobless: MySQLBackup[] = [];
+  const blocked: BlockedBackup[] = [];
+  let backups: BackupActivity = {};
+  for (const backup of open.filter(isBackupInProgress)) {
+    const progress = await monitorBackup(monitorContext, backup);
+    if (progress.kind === "notStarted") jobless.push(backup);
+    if (progress.kind !== "inProgress") continue;
+    if (progress.waitsFor !== undefined) blocked.push({ backup, waitsFor: progress.waitsFor });
+    else backups = { ...backups, ...observeRunningBackup(backup, progress.isCopying) };
+  }
+  for (const backup of [...jobless, ...open.filter((one) => !isBackupInProgress(one))]) {
     if (isBackupAwaitingRetry(backup, context.now)) continue;
+    const waitsFor =
+      findWait({ ...context, observed: { ...context.observed, backups } }, "nextBackup") ??
+      describeSharedBlocker(context, backup, blocked);
     // A backup that cannot start does not block the others.
-    const outcome: Outcome = ahead ? { waitsFor: ahead.waitsFor } : await tryToStart(work, backup);
-    if (outcome === "started") ahead = describeActiveBackup(backup);
+    const outcome = await tryToStart(work, backup, waitsFor);
+    if (outcome === "started") backups = observeRunningBackup(backup);
     else if (outcome !== "refused")
       await recordBackupWait(monitorContext, outcome.backup ?? backup, outcome.waitsFor);
   }
-  return ahead?.name;
+  return { ...backups, ...(blocked.length > 0 && { hasBlockedBackup: true }) };
+}
+
+function observeRunningBackup(
+  { metadata: { name }, status }: MySQLBackup,
+  isCopying = false,
+): BackupActivity {
+  const { source = "", startTime = "" } = status ?? {};
+  return { runningBackup: name, ...(isCopying && { copy: { name, source, startTime } }) };
 }
 
 function buildMonitorContext({ context, store, dependencies }: QueueContext): BackupMonitorContext {
@@ -76,17 +105,18 @@ function buildMonitorContext({ context, store, dependencies }: QueueContext): Ba
   return { store, cluster, settings, historyCache, currentIdentity, ...(instances && { instances }) };
 }
 
-/**
- * Returns the running backup's name and the `waitsFor` phrase for queued backups, which includes its own
- * blocker.
- */
-function describeActiveBackup(
-  { metadata: { name } }: MySQLBackup,
-  progress: BackupProgress = { kind: "inProgress" },
-) {
-  if (progress.kind !== "inProgress") return undefined;
-  const waitNote = progress.waitsFor === undefined ? "" : `. That backup is waiting for ${progress.waitsFor}`;
-  return { name, waitsFor: `MySQLBackup ${name} to finish${waitNote}` };
+/** A Job with the same store and method would be blocked too, so creating it would only claim more volumes. */
+function describeSharedBlocker(
+  { cluster }: ReconcileContext,
+  backup: MySQLBackup,
+  blocked: readonly BlockedBackup[],
+): string | undefined {
+  const getRoute = (one: MySQLBackup): string =>
+    `${getEffectiveBackupMethod(one)} ${one.spec.store ?? cluster.spec.backup?.stores?.[0]?.name}`;
+  const same = blocked.find((one) => getRoute(one.backup) === getRoute(backup));
+  return (
+    same && `MySQLBackup ${same.backup.metadata.name} to finish. That backup is waiting for ${same.waitsFor}`
+  );
 }
 
 type Outcome = Exclude<BackupStartResult, { readonly refusal: string }> | "refused";
@@ -94,6 +124,7 @@ type Outcome = Exclude<BackupStartResult, { readonly refusal: string }> | "refus
 async function tryToStart(
   { context, store, dependencies }: QueueContext,
   backup: MySQLBackup,
+  waitsFor: string | undefined,
 ): Promise<Outcome> {
   const { cluster } = context;
   const { historyCache } = dependencies;
@@ -102,7 +133,7 @@ async function tryToStart(
     await rejectBackup({ store, historyCache }, backup, "Refused", refusal);
     return "refused";
   }
-  if (isStopRequested(cluster)) return { waitsFor: `cluster ${cluster.metadata.name} to be started` };
+  if (waitsFor !== undefined) return { waitsFor };
   const key = `${context.namespace}/${context.name}`;
   const startResult = await startBackup(context, store, backup, (found) =>
     historyCache.recordSnapshotLimitation(key, found),

@@ -68,7 +68,7 @@ export const createBackupReconciler = (dependencies: BackupReconcilerDependencie
     };
   },
   requeueAfterMs: (_, { backups: found }) =>
-    found?.runningBackup === undefined && found?.finalBackupWait === undefined
+    found?.runningBackup === undefined && !found?.hasBlockedBackup && found?.finalBackupWait === undefined
       ? undefined
       : PROGRESS_INTERVAL_MS,
   onSuspended: async (suspended, controller) => {

@@ -33,7 +33,7 @@ import { findClusterBackupStore } from "../jobs/restoreSource";
 import { choosePathTime } from "./backupTimes";
 import { chooseBase, type BaseChoice } from "./chooseBase";
 import { listSiblingBackups } from "./dependants";
-import { findDataSwapWait } from "./dataSwap";
+import { findClusterIdWait } from "./dataSwap";
 import {
   buildStartedBackupStatus,
   buildCloneFallbackStatus,
@@ -300,12 +300,12 @@ async function resolveRoute(
   backup: MySQLBackup,
 ): Promise<BackupRoute | { readonly waitsFor: string }> {
   const { spec, metadata } = backup;
-  const { instances = [], inPlaceRestore } = observed;
+  const { instances = [] } = observed;
   const storeEntry = findClusterBackupStore(cluster, spec.store);
   if ("waitsFor" in storeEntry) return storeEntry;
   const resolvedStore = await resolveBackupStore(kube, storeEntry, namespace);
   if ("waitsFor" in resolvedStore) return resolvedStore;
-  const awaited = findDataSwapWait({ clusterId, inPlaceRestore }, instances);
+  const awaited = findClusterIdWait(clusterId, instances);
   if (awaited !== undefined) return { waitsFor: awaited };
   const history = getCurrentHistory(cluster, clusterId) ?? { folder: clusterId };
   const criteria = { history, store: storeEntry, storeLocation: resolvedStore.location, now };

@@ -78,7 +78,12 @@ describe("a blocked MySQLBackup", () => {
       /^the backup store's Secret platform\/keys, which does not exist\.$/,
     ],
     ["a cluster that is paused", spec({ paused: true }), {}, /^cluster shop to be unpaused\.$/],
-    ["a cluster that is stopped", spec({ stopped: true }), {}, /^cluster shop to be started\.$/],
+    [
+      "a cluster that is stopped",
+      spec({ stopped: true }),
+      {},
+      /^cluster shop to be started \(set its spec.stopped: false\)\.$/,
+    ],
     ["a member that does not exist", noSetup, { from: 7 }, /^shop-7, which does not exist\.$/],
     [
       "lagging replicas",

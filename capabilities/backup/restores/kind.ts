@@ -80,6 +80,10 @@ export const RESTORE_PERMISSIONS: readonly RbacPermission[] = [
 export const isRestoreInProgress = ({ status }: Pick<MySQLRestore, "status">): boolean =>
   IN_PROGRESS_PHASES.includes(status?.phase ?? "");
 
+/** Returns undefined unless the restore is in the phase in which the user decides. */
+export const getConclusion = ({ spec, status }: MySQLRestore): "awaited" | "accept" | "revert" | undefined =>
+  status?.phase === "AwaitingConclusion" ? (spec.conclude ?? "awaited") : undefined;
+
 /** Returns whether the restore is deleted but still has the controller's finalizer. */
 export function isRestoreAwaitingCleanup({ metadata }: Pick<MySQLRestore, "metadata">): boolean {
   return metadata.deletionTimestamp !== undefined && (metadata.finalizers ?? []).includes(CLEANUP_FINALIZER);

@@ -13,7 +13,6 @@ import {
 import { getErrorMessage } from "../../../utils/errorMessage";
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import { formatAdmissionDenial } from "../../../api/kinds/problem";
-import { isStopRequested } from "../../core/cluster/cluster";
 import {
   getRecordStoreFromContext,
   readOpenRecords,
@@ -23,7 +22,6 @@ import {
 import type { ReconcileContext } from "../../core/reconciler/context";
 import type { ObservedClusterState } from "../../core/reconciler/observed";
 import { describePendingDisruption } from "../../core/reconciler/pendingEffects";
-import { describeScalingWait } from "../../core/status/scaling";
 import { ensureFullStop } from "../jobs/progress";
 import { chooseRestoreInstance } from "./chooseInstance";
 import {
@@ -40,12 +38,13 @@ import {
   releaseDeletedRestore,
 } from "./report";
 import {
+  getConclusion,
   isRestoreInProgress,
   isRestoreAwaitingCleanup,
   type RestoreReconcilerDependencies,
   type RestoreRecordStore,
 } from "./kind";
-import { findStoreVolumeNode } from "./storeAffinity";
+import { findStoreVolumeNodes } from "./storeAffinity";
 import { describeRestoreOrigin } from "./origin";
 import { removeRestoreJob, resolveRestoreData, prepareRestoredData } from "./prepare";
 import {
@@ -67,6 +66,7 @@ import {
   type DataSwapStep,
 } from "./swap";
 import { findAgentEndpoint } from "../../core/lookups/agentEndpoint";
+import { findWait } from "../../core/status/findWait";
 
 export async function reconcileRestores(
   context: ReconcileContext,
@@ -79,10 +79,10 @@ export async function reconcileRestores(
     await cleanUpDeletedRestore({ context, store, dependencies }, restore);
   const open = all.filter((one) => !isRestoreAwaitingCleanup(one));
   const first = open.find(isRestoreInProgress) ?? open[0];
-  for (const restore of open)
-    if (restore !== first)
-      await recordRestoreWait(store, restore, `MySQLRestore ${first?.metadata.name ?? ""} to be concluded`);
   if (!first) return {};
+  const inPlaceRestore = { name: first.metadata.name, isSwapping: false, conclusion: getConclusion(first) };
+  const turn = findWait({ ...context, observed: { inPlaceRestore } }, "nextRestore") ?? "";
+  for (const restore of open) if (restore !== first) await recordRestoreWait(store, restore, turn);
   const swapObservation: SwapObservation = {};
   await advanceRestore({ context, store, dependencies, swapObservation }, first);
   return swapObservation;
@@ -100,9 +100,8 @@ interface RestoreContext {
 
 async function advanceRestore(work: RestoreContext, restore: MySQLRestore): Promise<void> {
   const { context, store } = work;
-  const { cluster } = context;
-  if (isStopRequested(cluster))
-    return recordRestoreWait(store, restore, `cluster ${cluster.metadata.name} to be started`);
+  const wait = findWait(context, restore.status?.phase === "Swapping" ? "dataSwap" : "restore");
+  if (wait !== undefined) return recordRestoreWait(store, restore, wait);
   if (isDatabaseRestore(restore) && isRestoreInProgress(restore))
     return advanceDatabaseRestore(work, restore);
   switch (restore.status?.phase) {
@@ -134,8 +133,8 @@ async function startRestore(
   if ("waitsFor" in source) return recordRestoreWait(store, restore, source.waitsFor);
   if ("failure" in source) return finishRestore(store, restore, { phase: "Failed", message: source.failure });
   if (isDatabaseRestore(restore)) return startDatabaseRestore({ context, store }, restore);
-  const node = await findStoreVolumeNode(context.kube, source.resolvedStore, context.namespace);
-  const chosen = chooseRestoreInstance(context.members, node);
+  const nodes = await findStoreVolumeNodes(context, source.resolvedStore);
+  const chosen = chooseRestoreInstance(context.members, nodes);
   if ("waitsFor" in chosen) return recordRestoreWait(store, restore, chosen.waitsFor);
   const origin = await describeRestoreOrigin(context, restore);
   const written = await writeRecordStatus(
@@ -348,9 +347,7 @@ async function cleanUpDeletedRestore(
  * cloning.
  */
 function findBlockingActivity(context: ReconcileContext, isUrgent = false): string | undefined {
-  const { operation } = context.observed;
-  if (operation) return `MySQLOperation ${operation.name} to finish`;
-  return (isUrgent ? undefined : describeScalingWait(context)) ?? describePendingDisruption(context);
+  return findWait(context, isUrgent ? "revert" : "fullRestore") ?? describePendingDisruption(context);
 }
 
 function buildSwapInput(context: ReconcileContext, restore: MySQLRestore): DataSwapInput {

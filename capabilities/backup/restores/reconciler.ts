@@ -17,6 +17,7 @@ import { REQUEUE_BUSY_MS, REQUEUE_BLOCKED_MS } from "../../core/reconciler/reque
 import { isDatabaseRestore } from "./databases";
 import { finishRestore, recordRestoreWait, releaseDeletedRestore } from "./report";
 import {
+  getConclusion,
   isRestoreInProgress,
   isRestoreAwaitingCleanup,
   RESTORE_RECORD_KIND,
@@ -53,6 +54,7 @@ export const createDataSwapReconciler = (dependencies: RestoreReconcilerDependen
         name: restore.metadata.name,
         isSwapping,
         clusterId: swap?.clusterId,
+        conclusion: getConclusion(restore),
         ...kept,
         ...follows,
       },

@@ -5,7 +5,7 @@ import { POD_PATHS } from "../../../api/wire/paths";
 import { buildStagingDatabaseName, deriveRestoreId } from "../../../api/wire/stagingDatabases";
 import { hasBlockerMessageChanged } from "../jobs/podBlockers";
 import { emitRecordEvent, removeRecordFinalizer, writeRecordStatus } from "../../core/records/store";
-import type { RestoreRecordStore } from "./kind";
+import { getConclusion, type RestoreRecordStore } from "./kind";
 import type { RestorePreparationState } from "./prepare";
 import {
   buildFinishedRestoreStatus,
@@ -20,6 +20,8 @@ export async function recordRestoreWait(
   restore: MySQLRestore,
   waitsFor: string,
 ): Promise<void> {
+  // Such a restore waits only for the user, and its message says how to conclude it.
+  if (getConclusion(restore) === "awaited") return;
   const isNew = restore.status?.phase === undefined;
   await writeRecordStatus(store, restore, buildWaitingRestoreStatus(restore, waitsFor, store.now));
   if (isNew) await emitRecordEvent(store, restore, "Queued", `Waiting for ${waitsFor}.`);

@@ -85,9 +85,13 @@ describe("preparing an in-place restore", () => {
     harness.createRestore("back");
     harness.createRestore("later");
     await harness.reconcileTimes(2);
-    expect(harness.describeRestore("later")).toBe("Pending: Waiting for MySQLRestore back to be concluded.");
+    expect(harness.describeRestore("later")).toBe(
+      "Pending: Waiting for MySQLRestore back to finish (to abandon it, delete it).",
+    );
     await harness.reconcileSpec({ backup: SAMPLE_BACKUP_STORES, stopped: true });
-    expect(harness.describeRestore("back")).toBe("Preparing: Waiting for cluster shop to be started.");
+    expect(harness.describeRestore("back")).toBe(
+      "Preparing: Waiting for cluster shop to be started (set its spec.stopped: false).",
+    );
   });
 
   test("chooses the instance on the only node that can mount the store's volume", async () => {
@@ -99,6 +103,24 @@ describe("preparing an in-place restore", () => {
       } as Pod);
     const annotations = { "volume.kubernetes.io/selected-node": "node-2-0" };
     harness.kube.put({ ...claim, metadata: { name: "backups", namespace: "retail", annotations } });
+    harness.createRestore("back", { store: "disk" });
+    await harness.reconcile();
+    expect(harness.getRestore("back").status?.instance).toBe("shop-2");
+  });
+
+  test("chooses the instance on the node to which a ReadWriteMany store is pinned", async () => {
+    const put = (kind: string, name: string, fields: object) =>
+      harness.kube.put({ apiVersion: "v1", kind, metadata: { name }, ...fields });
+    for (const pod of harness.kube.all<Pod>("Pod")) {
+      const { name } = pod.metadata;
+      harness.kube.update(pod, { spec: { nodeName: name } });
+      put("Node", name, { metadata: { name, labels: { host: name } } });
+    }
+    const nodeSelectorTerms = [{ matchExpressions: [{ key: "host", operator: "In", values: ["shop-2-0"] }] }];
+    put("PersistentVolume", "pinned", { spec: { nodeAffinity: { required: { nodeSelectorTerms } } } });
+    harness.kube.putAt("PersistentVolumeClaim retail/backups", {
+      spec: { accessModes: ["ReadWriteMany"], volumeName: "pinned" },
+    });
     harness.createRestore("back", { store: "disk" });
     await harness.reconcile();
     expect(harness.getRestore("back").status?.instance).toBe("shop-2");
@@ -203,7 +225,7 @@ describe("swapping in restored data", () => {
     harness.createOperation("restart", { type: "restart" });
     await harness.reconcile();
     expect(harness.getOperationMessage("restart")).toBe(
-      "Waiting for MySQLRestore back to swap in the restored data.",
+      "Waiting for MySQLRestore back to finish swapping the data (if it stalls, follow the advice in its status).",
     );
   });
 
@@ -295,12 +317,88 @@ describe("swapping in restored data", () => {
   });
 });
 
+describe("work that overlaps an in-place restore", () => {
+  const backup = SAMPLE_BACKUP_STORES;
+  const REBUILD = { type: "rebuild", rebuild: { instances: ["shop-1"] } } as const;
+  const listIntendedMembers = () =>
+    [...harness.agents.intents.values()][0]?.at(-1)?.members.map(({ name }) => name);
+
+  test("a revert goes before the rebuild that waits for it", async () => {
+    await prepareAndSwap();
+    harness.createOperation("rebuild", REBUILD);
+    await harness.reconcile();
+    harness.changeRestore("back", { conclude: "revert" });
+    await harness.reconcile();
+    expect(harness.getRestore("back").status?.phase).toBe("Swapping");
+  });
+
+  test("a switchover overtakes a rebuild that waits for the restore, and a revert waits for it", async () => {
+    await prepareAndSwap();
+    harness.createOperation("rebuild", REBUILD);
+    harness.createOperation("switchover", { type: "switchover" });
+    harness.changeRestore("back", { conclude: "revert" });
+    await harness.reconcile();
+    expect(harness.describeRestore("back")).toMatch(
+      /Waiting for MySQLOperation switchover .*spec.cancel: true/,
+    );
+  });
+
+  test("an accepted restore does not hold back the rebuild of its lost instance", async () => {
+    await prepareAndSwap();
+    harness.agents.members.delete("shop-1");
+    harness.changeRestore("back", { conclude: "accept" });
+    harness.createOperation("rebuild", REBUILD);
+    await harness.reconcile();
+    expect(harness.getOperationMessage("rebuild")).not.toContain("MySQLRestore");
+  });
+
+  test("a start runs after a stop during the swap, even behind another operation", async () => {
+    await prepareRestore();
+    harness.openMembers("shop-1");
+    await harness.reconcileTimes(2);
+    harness.createOperation("restart", { type: "restart" });
+    await harness.reconcileSpec({ backup, stopped: true });
+    expect(harness.describeRestore("back")).toMatch(/^Swapping: Waiting for cluster shop to be started/);
+    harness.createOperation("start", { type: "start" });
+    await harness.reconcileTimes(2);
+    expect(harness.cluster().spec.stopped).toBe(false);
+    expect(harness.describeRestore("back")).not.toContain("to be started");
+  });
+
+  test("a scale-in leaves the restoring instance its vote before the swap", async () => {
+    await prepareRestore();
+    await harness.reconcileSpec({ backup, instances: 1 });
+    expect(listIntendedMembers()).toEqual(["shop-0", "shop-1"]);
+    expect(harness.condition("Reconciling").message).toContain(
+      "Removing shop-1: waiting for MySQLRestore back to finish (to abandon it, delete it)",
+    );
+  });
+
+  test("a scale-in takes the restoring instance's vote after the swap, but keeps its volume", async () => {
+    await prepareAndSwap();
+    await harness.reconcileSpec({ backup, instances: 1 });
+    expect(listIntendedMembers()).toEqual(["shop-0"]);
+    expect(harness.kube.find("StatefulSet retail/shop-1")).toBeDefined();
+  });
+
+  test.each(["stopped", "paused"])(
+    "the restore still asks for a conclusion after the cluster was %s",
+    async (field) => {
+      await prepareAndSwap();
+      await harness.reconcileSpec({ backup, [field]: true });
+      await harness.reconcileSpec({ backup });
+      expect(harness.describeRestore("back")).toContain("Check the data, then set spec.conclude");
+    },
+  );
+});
+
 describe("concluding an in-place restore", () => {
   test("blocks a rebuild of the member with the pre-restore data until the conclusion", async () => {
     await prepareAndSwap();
     harness.createOperation("rebuild", { type: "rebuild", rebuild: { instances: ["shop-1"] } });
     await harness.reconcile();
-    const why = "MySQLRestore back to be concluded (shop-1 holds the data from before the restore)";
+    const why =
+      "MySQLRestore back to be concluded (set its spec.conclude to accept or revert), because it uses the volume of shop-1";
     expect(harness.getOperationMessage("rebuild")).toBe(`Waiting for ${why}.`);
   });
 

@@ -1,18 +1,33 @@
-/** Finds the node of a store volume that only one node can mount at a time. */
+/** Finds the nodes that can mount a store's volume. */
 import { buildStoreClaimLabel } from "../jobs/sameNode";
 import type { ResolvedBackupStore } from "../jobs/stores";
 import type { KubeObject, Pod } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";
 import { POD_TYPE, PVC_TYPE } from "../../core/cluster/objects";
+import { unlessForbidden } from "../../../lib/kube/errors";
+import type { ReconcileContext } from "../../core/reconciler/context";
+import { listNodes, readVolumeAffinity } from "../../core/restarts/preflight/scheduling";
+import { matchesNode } from "../../core/restarts/preflight/selectors";
 
 /** The scheduler sets this annotation when it chooses the node on which to provision the volume. */
 const SELECTED_NODE_ANNOTATION = "volume.kubernetes.io/selected-node";
 
-/**
- * Returns the node that has the volume mounted, or else the node it was provisioned on, or undefined if any
- * node will do.
- */
-export async function findStoreVolumeNode(
+/** Returns undefined if any node will do, or if the nodes are unknown. */
+export async function findStoreVolumeNodes(
+  context: Pick<ReconcileContext, "kube" | "namespace">,
+  resolvedStore: ResolvedBackupStore,
+): Promise<readonly string[] | undefined> {
+  const claim = resolvedStore.location.pvc?.claimName;
+  if (claim === undefined) return undefined;
+  const node = await findExclusiveNode(context.kube, resolvedStore, context.namespace);
+  if (node !== undefined) return [node];
+  const { affinity } = await readVolumeAffinity(context, claim);
+  const nodes = affinity && (await unlessForbidden(listNodes(context.kube)));
+  return nodes?.filter((one) => matchesNode(affinity, one)).map(({ metadata }) => metadata.name);
+}
+
+/** For a volume that one node mounts at a time, returns that node, or else the node it was provisioned on. */
+async function findExclusiveNode(
   kube: Pick<KubeClient, "get" | "list">,
   resolvedStore: ResolvedBackupStore,
   namespace: string,

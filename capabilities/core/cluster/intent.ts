@@ -76,6 +76,8 @@ export function buildAgentIntent(
     readonly isClosedToWrites?: boolean;
     /** `spec.stopped` is blocked (stopOrder.ts), so the cluster keeps serving. */
     readonly isStopBlocked?: boolean;
+    /** An instance that stays a voter even if it has left the spec. */
+    readonly requiredVoter?: string;
   },
   instances: readonly Pick<ObservedInstance, "name" | "isBeingRemoved" | "pod">[],
 ): Omit<ClusterIntent, "onlineConfig"> {
@@ -84,13 +86,15 @@ export function buildAgentIntent(
   const { failover, services, encryption } = cluster.spec;
   const keyRotation = encryption && cluster.metadata.annotations?.[ANNOTATION.rotate];
   const leaving = new Set(instances.flatMap((one) => (one.isBeingRemoved ? [one.name] : [])));
+  const declared = listDeclaredMembers(cluster).map(toIntentMember);
+  const retained = instances
+    .filter(({ name }) => name === context.requiredVoter && !declared.some((one) => one.name === name))
+    .map(({ name }): DesiredMember => ({ name, role: "voter" }));
   return {
     epoch: getIntentEpoch(cluster),
     generation: cluster.metadata.generation ?? 1,
     clusterId,
-    members: listDeclaredMembers(cluster)
-      .filter(({ name }) => !leaving.has(name))
-      .map(toIntentMember),
+    members: [...declared, ...retained].filter(({ name }) => !leaving.has(name)),
     formerClusterIds,
     initialised,
     timing: {

@@ -74,6 +74,8 @@ export interface ObservedClusterState {
     readonly isSwapping: boolean;
     /** The instance whose volume holds, or will hold, the pre-restore data. */
     readonly preRestoreDataOn?: string;
+    /** The user's decision. Set only in phase AwaitingConclusion. */
+    readonly conclusion?: "awaited" | "accept" | "revert";
     /** The restored data comes from this cluster's replication source. */
     readonly isFromSource?: true;
     /** The cluster ID that the latest swap assigns. */
@@ -81,9 +83,14 @@ export interface ObservedClusterState {
   };
   /** A major upgrade cannot be checked until an agent is replaced, whatever `update.agent` says. */
   readonly needsCurrentAgents: true;
-  /** The running MySQLOperation. */
+  /** The MySQLOperation whose turn it is. */
   readonly operation: {
     readonly name: string;
+    /**
+     * An `idle` operation disrupts nothing: it has not started, has just ended, or only waits for instances to
+     * start. A `held` operation waits for a restore.
+     */
+    readonly state: "running" | "idle" | "held";
     /** The instances that this and the queued operations have yet to rebuild. */
     readonly rebuilding?: readonly string[];
     /** A switchover was just requested, and no new primary has been observed yet. */
@@ -114,7 +121,11 @@ export interface ObservedClusterState {
   readonly backups: {
     /** Absent until a newly started controller has listed the backups. */
     readonly summary?: BackupHistorySummary;
+    /** A backup whose pod cannot start does not count. */
     readonly runningBackup?: string;
+    readonly hasBlockedBackup?: true;
+    /** The backup that is reading from an instance. */
+    readonly copy?: { readonly name: string; readonly source: string; readonly startTime: string };
     /** Set while a deleted cluster is waiting for its final backup. */
     readonly finalBackupWait?: FinalBackupWait;
     /** The storage cannot snapshot a volume that is in use. */

@@ -109,7 +109,7 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
   },
   restores: {
     after: ["operations"],
-    reads: ["credentials", "instances", "operation"],
+    reads: ["credentials", "instances", "inPlaceRestore", "operation"],
     writes: ["inPlaceRestore"],
   },
   backups: { after: ["restores"], reads: ["instances", "inPlaceRestore"], writes: ["backups"] },
@@ -137,8 +137,9 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
     writes: ["scheduledStop"],
   },
   rollout: {
-    after: ["retirement", "resources"],
+    after: ["backups", "retirement", "resources"],
     reads: [
+      "backups",
       "credentials",
       "instances",
       "inPlaceRestore",

@@ -10,12 +10,6 @@ interface MembershipState {
   readonly observed: Partial<ObservedClusterState>;
 }
 
-/** Returns a `waitsFor` phrase, or undefined if the membership is not changing. */
-export function describeScalingWait(state: MembershipState): string | undefined {
-  const all = listMembershipChanges(state);
-  return all.length === 0 ? undefined : `scaling to complete (${all.join(". ").slice(0, 475)})`;
-}
-
 /** Returns one line per member, with what it is waiting for. */
 export function listMembershipChanges({
   members,

@@ -22,7 +22,7 @@ import type {
 } from "../reconciler/statusFacts";
 import { listPendingChanges } from "./pending";
 import { isOnlyRestarting, isUnavailableForRestart } from "./plannedRestarts";
-import { isRollingRestartActive, describeScalingWait } from "./scaling";
+import { isRollingRestartActive, listMembershipChanges } from "./scaling";
 import { isAwaitingInitialAccounts } from "./progress";
 import { isClusterStarting } from "./stopped";
 import { findSecretBlockingQuorum, isQuorumHiddenByCertificates } from "./certificateMismatch";
@@ -113,7 +113,7 @@ function getPhaseWithPrimary(
   members: ClusterMembers,
   observed: ClusterStatusInput["observed"],
 ): ClusterPhase {
-  if (describeScalingWait({ observed, members }) !== undefined || isRollingRestartActive(observed))
+  if (listMembershipChanges({ observed, members }).length > 0 || isRollingRestartActive(observed))
     return "Updating";
   if (members.ready.length < members.all.length || members.leader?.corruption) return "Degraded";
   const { refusesWrites, site } = members.leader ?? {};

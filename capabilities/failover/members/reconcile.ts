@@ -24,9 +24,11 @@ export async function reconcileMembers(context: ReconcileContext): Promise<Parti
   if (!instances) return {};
   if (!credentials) return { instances: instances.map(markCertificateMismatch) };
   const isStopBlocked = findStopBlocker(instances) !== undefined;
+  // The restoring member has to become the primary, so a scale-in takes its vote only after the swap.
+  const requiredVoter = inPlaceRestore?.conclusion ? undefined : inPlaceRestore?.preRestoreDataOn;
   const common = {
     ...buildAgentIntent(
-      { ...context, isClosedToWrites: inPlaceRestore?.isSwapping === true, isStopBlocked },
+      { ...context, isClosedToWrites: inPlaceRestore?.isSwapping === true, isStopBlocked, requiredVoter },
       instances,
     ),
     ...buildSiteIntent(context),

@@ -10,10 +10,10 @@ import { wasElectedInNextTerm } from "../../core/cluster/members/leadership";
 import type { ReconcileContext } from "../../core/reconciler/context";
 import type { ObservedClusterState } from "../../core/reconciler/observed";
 import { describePendingDisruption } from "../../core/reconciler/pendingEffects";
-import { describeScalingWait, isRollingRestartActive } from "../../core/status/scaling";
 import { decidePreferredPrimaryStep, type WeightedVoter } from "./decide";
 import { decideSlowDiskStep, findSlowDiskFailbackWait } from "./slowDisk";
 import { findAgentEndpoint } from "../../core/lookups/agentEndpoint";
+import { findWait } from "../../core/status/findWait";
 
 /** The primary refuses a target with more lag, because writes would pause for as long. */
 const MAX_TARGET_LAG_MS = 2_000;
@@ -91,7 +91,7 @@ function findSlowDiskBlocker(context: ReconcileContext): string | undefined {
   const { failover, group } = context.cluster.spec;
   if (!failover.auto) return "spec.failover.auto is false";
   if (group?.writers === "all") return "every member accepts writes";
-  const change = findConflictingChange(context);
+  const change = findWait(context, "slowDiskSwitchover") ?? describePendingDisruption(context);
   return change && `it is waiting for ${change}`;
 }
 
@@ -124,24 +124,12 @@ const listWeightedVoters = ({ cluster, members }: ReconcileContext): readonly We
 
 /** Returns a `waitsFor` phrase for work that a return to the preferred primary must not overlap with. */
 function findConflictingWork(context: ReconcileContext): string | undefined {
-  const { cluster, observed, now } = context;
+  const { cluster, now } = context;
   const { maintenance } = cluster.spec;
-  const { backups, rollout } = observed;
-  const change = findConflictingChange(context);
+  const change = findWait(context, "failback") ?? describePendingDisruption(context);
   if (change !== undefined) return change;
-  if (backups?.runningBackup !== undefined) return `MySQLBackup ${backups.runningBackup} to complete`;
-  if (rollout && rollout.outdated.length > 0) return "the rolling restart to complete";
   const isClosed = maintenance?.restarts === "window" && !isAnyWindowOpen(maintenance.windows, now);
   return isClosed ? "a maintenance window" : undefined;
-}
-
-/** Returns a `waitsFor` phrase for a change that may itself restart members or move the primary. */
-function findConflictingChange(context: ReconcileContext): string | undefined {
-  const { operation, inPlaceRestore } = context.observed;
-  if (operation) return `MySQLOperation ${operation.name} to complete`;
-  if (inPlaceRestore) return `MySQLRestore ${inPlaceRestore.name} to be concluded`;
-  if (isRollingRestartActive(context.observed)) return "the rolling restart to complete";
-  return describeScalingWait(context) ?? describePendingDisruption(context);
 }
 
 /** Returns the name of the MySQLOperation that made this member the primary, if any. */

@@ -5,9 +5,9 @@ import { computeElectionQuorum } from "../../../api/plan/quorum";
 import { describeUniqueCommits } from "../../../api/plan/uniqueCommits";
 import { isCorrupt, type ObservedInstance } from "../../core/cluster/instance";
 import type { ReconcileContext } from "../../core/reconciler/context";
-import { describeScalingWait } from "../../core/status/scaling";
 import { ZONE_DURABILITY } from "../../../api/wire/memberStatus";
 import { describeUnverifiedDonor, findVerifiedDonor } from "./donor";
+import { findWait } from "../../core/status/findWait";
 
 export type ReplacementContext = Pick<ReconcileContext, "cluster" | "members" | "observed" | "now">;
 
@@ -103,7 +103,6 @@ function findDataToSpare(
   context: ReplacementContext,
   { name }: ObservedInstance,
 ): ReplacementBlocker | undefined {
-  const { inPlaceRestore } = context.observed;
   if (readFencedInstances(context.cluster)[name])
     return {
       reason: "Fenced",
@@ -116,12 +115,8 @@ function findDataToSpare(
       reason: assessment.uniqueCommits === "Errant" ? "Diverged" : "UnreplicatedCommits",
       message: `${name} ${describeUniqueCommits({ ...assessment, errant: assessment.errant.slice(0, MAX_GTIDS_LENGTH) })}. To discard them, run: ${formatRebuildCommand(context, name)}`,
     };
-  if (inPlaceRestore?.preRestoreDataOn === name)
-    return {
-      reason: "PreRestoreData",
-      message: `${name} holds the data from before MySQLRestore ${inPlaceRestore.name}. Conclude that restore first.`,
-    };
-  return undefined;
+  const restore = findWait(context, "volumeRemoval", name);
+  return restore === undefined ? undefined : { reason: "PreRestoreData", message: `Waiting for ${restore}.` };
 }
 
 /** The primary is the donor of last resort, so it must be among the healthy copies. */
@@ -186,14 +181,14 @@ const findUnverifiedDonor = (
     : undefined;
 
 function findConcurrentChange(
-  { members, observed }: ReplacementContext,
+  context: ReplacementContext,
   { name }: ObservedInstance,
 ): ReplacementBlocker | undefined {
+  const { members } = context;
   const others = members.all.filter((one) => one.name !== name);
   const cloning = others.find(({ member }) => member?.mysqld === "cloning");
-  const waitsFor = observed.inPlaceRestore?.isSwapping
-    ? `MySQLRestore ${observed.inPlaceRestore.name} to swap in the restored data`
-    : (describeScalingWait({ members: { ...members, all: others }, observed: {} }) ??
-      (cloning && `the clone of ${cloning.name} to finish`));
+  const waitsFor =
+    findWait({ ...context, members: { ...members, all: others } }, "replacement") ??
+    (cloning && `the clone of ${cloning.name} to finish`);
   return waitsFor === undefined ? undefined : { reason: "Waiting", message: `Waiting for ${waitsFor}.` };
 }

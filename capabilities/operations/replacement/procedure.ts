@@ -73,7 +73,7 @@ function decideReplacement(situation: ReplacementSituation, instance: ObservedIn
   const { name } = instance;
   const { cluster, members, now } = situation;
   // The removal of the old voter looks like scaling. `findMemberBlocker` checks for other changes.
-  const rebuild = rebuildProcedure.decideNext({ ...situation, blockingActivity: undefined });
+  const rebuild = rebuildProcedure.decideNext({ ...situation, findWait: () => undefined });
   const stage = determineStage(situation, name).kind;
   if (stage === "waiting") return prepareDeletion(situation, instance, rebuild);
   const steps = withRemovalStep(instance, "Succeeded", rebuild.steps);

@@ -238,7 +238,8 @@ test("spares the holder of pre-restore data", async () => {
   const observed = { inPlaceRestore: { name: "undo", isSwapping: false, preRestoreDataOn: "shop-2" } };
   expect(findMemberBlocker({ cluster, members, observed, now: new Date() }, instance)).toEqual({
     reason: "PreRestoreData",
-    message: "shop-2 holds the data from before MySQLRestore undo. Conclude that restore first.",
+    message:
+      "Waiting for MySQLRestore undo to finish (to abandon it, delete it), because it uses the volume of shop-2.",
   });
 });
 

@@ -26,6 +26,7 @@ import {
 } from "./eligibility";
 import { checkPlacement, type PlacementVerdict } from "./placement";
 import { isRemovingOldMember } from "./procedure";
+import { describeOperationWait } from "../../core/status/findWait";
 
 type ReplacementStatus = ObservedClusterState["replacements"][number];
 type PlacementCheck = typeof checkPlacement;
@@ -101,7 +102,7 @@ async function advanceReplacements(
   candidates: readonly ObservedInstance[],
   check: PlacementCheck,
 ): Promise<readonly ReplacementStatus[]> {
-  const { kube, name, namespace, observed } = context;
+  const { kube, name, namespace } = context;
   const labels = { [LABEL.cluster]: name };
   const operations = (await kube.list<MySQLOperation>({ ...OPERATION_TYPE, namespace, labels })).filter(
     (operation) => getReplacedInstanceName(operation) !== undefined,
@@ -112,7 +113,7 @@ async function advanceReplacements(
     if (active && getReplacedInstanceName(active) === instance.name) continue;
     const verdict =
       findMemberBlocker(context, instance) ??
-      describeOperationWait(active?.metadata.name ?? observed.operation?.name) ??
+      (active && waitForReplacement(active)) ??
       findRateLimit(context, operations, instance) ??
       (await check(context, instance));
     if ("reason" in verdict) replacements.push({ name: instance.name, ...verdict });
@@ -124,10 +125,11 @@ async function advanceReplacements(
   return replacements;
 }
 
-const describeOperationWait = (name: string | undefined): ReplacementBlocker | undefined =>
-  name === undefined
-    ? undefined
-    : { reason: "Waiting", message: `Waiting for MySQLOperation ${name} to finish.` };
+/** An operation that has just been created is not observed yet. */
+const waitForReplacement = ({ metadata }: MySQLOperation): ReplacementBlocker => ({
+  reason: "Waiting",
+  message: `Waiting for ${describeOperationWait(metadata.name)}.`,
+});
 
 /** The finished operations are the record, so the limit survives a restart of the controller. */
 function findRateLimit(

@@ -19,6 +19,7 @@ import type { ObservedClusterState, ScaleInProgress } from "../../core/reconcile
 import { describeMembershipWait } from "../../core/cluster/members/votes";
 import { readFencedInstances, formatFenceAnnotation } from "../../../api/kinds/fences";
 import { getDataClaimRef, getStatefulSetRef } from "../../core/cluster/objects";
+import { findWait } from "../../core/status/findWait";
 
 export async function reconcileScaleIn(context: ReconcileContext): Promise<Partial<ObservedClusterState>> {
   await removeStaleFences(context);
@@ -32,7 +33,8 @@ export async function reconcileScaleIn(context: ReconcileContext): Promise<Parti
   for (const { instance, volumes } of planRemovals(context.cluster, instances)) {
     const { name } = instance;
     const waitsFor =
-      describeRestoreWait(name, context.observed) ??
+      findWait(context, "volumeRemoval", name) ??
+      findWait(context, "scaling") ??
       findMemberRemovalBlocker(instance, context.members, wanted) ??
       describeDisruptionWait(context.disruption);
     if (waitsFor !== undefined) waiting.push({ name, waitsFor });
@@ -45,15 +47,6 @@ export async function reconcileScaleIn(context: ReconcileContext): Promise<Parti
   }
   return { scaleIn: { waiting, removed } };
 }
-
-/** The volume that holds the pre-restore data is needed to revert the restore. */
-const describeRestoreWait = (
-  name: string,
-  { inPlaceRestore }: Partial<ObservedClusterState>,
-): string | undefined =>
-  inPlaceRestore?.preRestoreDataOn === name
-    ? `MySQLRestore ${inPlaceRestore.name} to be concluded, because the volume of ${name} holds the pre-restore data`
-    : undefined;
 
 type VolumePolicy = PlanStepOfKind<"remove">["volumes"];
 

@@ -1,6 +1,6 @@
 /** A scheduled stop is unattended, so it waits for any work that it would interrupt. Pure. */
 import type { ReconcileContext } from "../../core/reconciler/context";
-import { describeScalingWait } from "../../core/status/scaling";
+import { findWait, type WaitState } from "../../core/status/findWait";
 
 /** The lag that is tolerated beyond two archive intervals, because a store can be briefly slow. */
 const ARCHIVE_LAG_TOLERANCE_MS = 60_000;
@@ -19,20 +19,15 @@ function findArchiveBlocker({
 }
 
 /** Returns what the stop is waiting for, or undefined if the cluster may be stopped. */
-export function findScheduledStopBlocker(
-  context: Pick<ReconcileContext, "members" | "observed" | "now">,
-): string | undefined {
+export function findScheduledStopBlocker(context: WaitState): string | undefined {
   const { members, observed } = context;
-  const { backups, inPlaceRestore, operation, volumePopulation = {}, bootstrapProgress } = observed;
-  if (backups?.runningBackup !== undefined) return `MySQLBackup ${backups.runningBackup} to finish`;
-  if (inPlaceRestore) return `MySQLRestore ${inPlaceRestore.name} to be concluded`;
+  const { volumePopulation = {}, bootstrapProgress } = observed;
+  const other = findWait(context, "scheduledStop");
+  if (other !== undefined) return other;
   if (bootstrapProgress) return "the initial data to be restored";
-  if (operation) return `MySQLOperation ${operation.name} to finish`;
   const [filled] = Object.keys(volumePopulation);
   if (filled !== undefined) return `the volume of ${filled} to be restored`;
   if (!members.leader) return "a primary";
-  const change = describeScalingWait(context);
-  if (change !== undefined) return change;
   const behind = findArchiveBlocker(context);
   if (behind !== undefined) return behind;
   const unready = members.all.flatMap((one) => {

@@ -20,10 +20,9 @@ import {
 } from "../../core/cluster/volumes/volumeProvisioning";
 import type { ReconcileContext } from "../../core/reconciler/context";
 import { describeDisruptionWait } from "../../core/reconciler/disruption";
-import type { ObservedClusterState, VolumeState } from "../../core/reconciler/observed";
+import type { VolumeState } from "../../core/reconciler/observed";
 import type { PreflightHold } from "../../core/reconciler/preflight/replacement";
 import { checkReplacement } from "../../core/restarts/preflight/check";
-import { planRollingRestart } from "../../core/restarts/restarts";
 import { findPersistentApiRejection } from "../../../lib/kube/errors";
 import type { KubeObject, StatefulSet } from "../../../lib/kube/objects";
 import { needsVolumeReplacement } from "./status";
@@ -31,6 +30,7 @@ import type { ObservedVolume } from "./volume";
 import type { VolumeSizePlan } from "./desiredSize";
 import { deleteVolumeTrials, tryDataVolume } from "./volumeTrial";
 import { getDataClaimRef, getStatefulSetRef } from "../../core/cluster/objects";
+import { findWait } from "../../core/status/findWait";
 
 /**
  * Returns the StorageClass that a volume must move to, if any. Only a spec change (template.ts) triggers a
@@ -59,19 +59,17 @@ export function getChangedStorageClass(
 
 export interface VolumeMoveInput {
   readonly members: ClusterMembers;
-  readonly inPlaceRestore?: ObservedClusterState["inPlaceRestore"];
-  /** A `waitsFor` phrase for another disruptive action in this reconcile. */
+  /** A `waitsFor` phrase for other work that goes first. */
   readonly blockingActivity?: string;
 }
 
 /** Returns what to wait for, or undefined if the instance's claim can safely be deleted now. Pure. */
 export function findVolumeMoveBlocker(
   instance: ObservedInstance,
-  { members, inPlaceRestore, blockingActivity }: VolumeMoveInput,
+  { members, blockingActivity }: VolumeMoveInput,
 ): string | undefined {
   const { all, leader, pendingChange } = members;
   if (leader === undefined) return "a primary";
-  if (inPlaceRestore) return `MySQLRestore ${inPlaceRestore.name} to be concluded`;
   if (pendingChange)
     return `the membership change of ${pendingChange.name}, which is waiting for ${pendingChange.waitsFor}`;
   const emptied = all.find(
@@ -80,7 +78,6 @@ export function findVolumeMoveBlocker(
   if (emptied) return `${emptied.name} to get its new volume`;
   const unfit = all.find((one) => members.findHealthProblem(one) !== undefined);
   if (unfit) return `all instances to be healthy (${unfit.name}: ${members.findHealthProblem(unfit)})`;
-  if (planRollingRestart(all).outdated.size > 0) return "the rolling restart to finish";
   const isAlone = !all.some(({ kind, name }) => kind === "voter" && name !== instance.name);
   const mayGo = leader.name === instance.name ? !isAlone : members.canTolerateLossOf(instance);
   return mayGo ? blockingActivity : `enough healthy voters to keep quorum without ${instance.name}`;
@@ -123,7 +120,7 @@ export async function replaceNextVolume(
   context: ReconcileContext,
   volumes: readonly VolumeState[],
 ): Promise<readonly VolumeState[]> {
-  const { members, observed, disruption } = context;
+  const { members, disruption } = context;
   const moving = new Map(volumes.flatMap((one) => (isMoving(one) ? [[one.instance, one]] : [])));
   const order = sortInRestartOrder(members.all, members.leader?.name).filter(({ name }) => moving.has(name));
   const [first] = order;
@@ -132,8 +129,8 @@ export async function replaceNextVolume(
   const window = describeRestartWindowWait(context.cluster, context.now);
   if (window !== undefined)
     return volumes.map((one) => (isMoving(one) ? { ...one, waitsFor: window, awaitsWindow: true } : one));
-  const blockingActivity = describeDisruptionWait(disruption);
-  const situation = { members, inPlaceRestore: observed.inPlaceRestore, blockingActivity };
+  const blockingActivity = findWait(context, "volumeMove") ?? describeDisruptionWait(disruption);
+  const situation = { members, blockingActivity };
   const next = moving.get(first.name);
   const blocker = findVolumeMoveBlocker(first, situation);
   const wait = blocker === undefined ? await deleteClaim(context, first, next) : { waitsFor: blocker };

@@ -7,7 +7,11 @@
 import { isOlderMysqlVersion } from "../../../api/mysql/versions";
 import { shouldWaitForMember, isMemberPodBlocked } from "../../core/reconciler/podBlockers";
 import { findImmediateRestart, selectRestartableInstances } from "../../core/restarts/requestedRestarts";
-import { planRollingRestart, type RollingRestartPlan } from "../../core/restarts/restarts";
+import {
+  hasOutdatedReadOnlyMode,
+  planRollingRestart,
+  type RollingRestartPlan,
+} from "../../core/restarts/restarts";
 import { formatPodProblem, type ObservedInstance } from "../../core/cluster/instance";
 import type { ClusterMembers } from "../../core/cluster/members/members";
 import { findPodDeletionBlocker } from "../../core/cluster/volumes/dataLossGuard";
@@ -19,18 +23,17 @@ import {
   type RolloutPacing,
 } from "./pacing";
 import { joinInstanceNames } from "../../core/reconciler/statusFacts";
+import type { WaitLookup } from "../../core/status/findWait";
 
 export interface RolloutInput {
   readonly members: ClusterMembers;
   readonly strategy: "rolling" | "onDelete";
   /** Defaults to no delays. */
   readonly pacing?: RolloutPacing;
-  /** A membership change that has to finish first. */
-  readonly blockingActivity?: string;
+  /** Defaults to no other work. */
+  readonly findWait?: WaitLookup;
   /** The last disruptive action, if its effect has not been observed yet. */
   readonly pendingDisruption?: string;
-  /** An in-place restore that has not been concluded, and the instance that holds the previous data. */
-  readonly inPlaceRestore?: { readonly name: string; readonly preRestoreDataOn?: string };
 }
 
 export type RolloutStep =
@@ -68,9 +71,10 @@ function decideNext(
   input: RolloutInput,
 ): RolloutStep {
   const { outdated, steps } = restarts;
-  const { members, blockingActivity, pendingDisruption, inPlaceRestore } = input;
+  const { members, findWait, pendingDisruption } = input;
   const findRestartBlocker = (instance: ObservedInstance) =>
-    findPodDeletionBlocker(instance, members, inPlaceRestore);
+    (instance.volumeDeleted ? findWait?.("volumeRemoval", instance.name) : undefined) ??
+    findPodDeletionBlocker(instance, members);
   if (pendingDisruption !== undefined) return wait(pendingDisruption);
   const unsettled = candidates.find(
     ({ target }) => target?.isRevisionObserved !== true && !target?.pendingUpdate,
@@ -86,11 +90,13 @@ function decideNext(
       findRestartBlocker(one) === undefined,
   );
   if (stuck) return restart(stuck);
-  if (blockingActivity !== undefined) return wait(blockingActivity);
+  const health = assessHealth(candidates, members);
+  const other = findWait?.("memberChange");
+  // The other work may be waiting for the broken instance, whose restart therefore goes first.
+  if (other !== undefined) return health.broken ? restart(health.broken) : wait(other);
   const requested = findImmediateRestart(candidates, restarts, members);
   if (requested)
     return requested.do === "restart" ? restart(requested.instance) : switchOver(requested.instance);
-  const health = assessHealth(candidates, members);
   if (health.broken) return restart(health.broken);
   const next = steps.find(
     ({ instance }) => candidates.includes(instance) && !health.unready.includes(instance),
@@ -98,6 +104,10 @@ function decideNext(
   if (!next || !members.leader) return wait(health.waitsFor ?? "a primary");
   const blocked = findStepDelay(next, { members, outdated, health }, input.pacing);
   if (blocked) return { do: "wait", ...blocked };
+  // A switchover that applies spec.readOnly restarts nothing.
+  const isRestart = next.do === "restart" || !hasOutdatedReadOnlyMode(next.instance);
+  const earlier = isRestart ? findWait?.("rollout", next.instance.name) : undefined;
+  if (earlier !== undefined) return wait(earlier);
   return next.do === "switchover" ? switchOver(next.instance) : restart(next.instance);
 
   function restart(instance: ObservedInstance): RolloutStep {

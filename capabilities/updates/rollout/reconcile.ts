@@ -3,7 +3,6 @@ import { resourceNames } from "../../../api/kinds/names";
 import { getPoolMaxUnavailable } from "../../../api/plan/groups";
 import type { ReconcileContext } from "../../core/reconciler/context";
 import { describePendingDisruption } from "../../core/reconciler/pendingEffects";
-import { describeScalingWait } from "../../core/status/scaling";
 import { decideRolloutStep, type RolloutStep } from "./decide";
 import { hasOutdatedReadOnlyMode, planRollingRestart } from "../../core/restarts/restarts";
 import { decideAgentUpdateStep, type AgentUpdateStep } from "./agentUpdate";
@@ -22,6 +21,7 @@ import { checkReplacement, getTemplateHold } from "../../core/restarts/preflight
 import { deleteTrialPods } from "../../core/restarts/preflight/trial";
 import { getInstancePodRef } from "../../core/cluster/objects";
 import { findAgentEndpoint } from "../../core/lookups/agentEndpoint";
+import { findWait } from "../../core/status/findWait";
 
 type StepResult = Pick<
   RolloutProgress,
@@ -77,13 +77,12 @@ function readPacing({ cluster, now, observed }: ReconcileContext): RolloutPacing
 
 /** Returns undefined if no restart is pending. */
 async function restartNext(context: ReconcileContext): Promise<StepResult | undefined> {
-  const { cluster, members, observed } = context;
+  const { cluster, members } = context;
   const step = decideRolloutStep({
     members,
     strategy: cluster.spec.update.strategy,
-    inPlaceRestore: observed.inPlaceRestore,
     pacing: readPacing(context),
-    blockingActivity: describeScalingWait(context),
+    findWait: (activity, instance) => findWait(context, activity, instance),
     pendingDisruption: describePendingDisruption(context),
   });
   switch (step.do) {
@@ -151,7 +150,7 @@ const isAgentUpdateDue = ({ cluster, observed, now }: ReconcileContext): boolean
 async function updateNextAgent(context: ReconcileContext): Promise<StepResult | undefined> {
   const { cluster, members, bundle, bundleSentAtByPod, observed } = context;
   const { credentials } = observed;
-  if (describeScalingWait(context) !== undefined || !bundle || !credentials) return undefined;
+  if (findWait(context, "memberChange") !== undefined || !bundle || !credentials) return undefined;
   const { primary: primaryPolicy } = cluster.spec.update;
   const policy = isAgentUpdateDue(context) ? "now" : cluster.spec.update.agent;
   const now = context.now.getTime();

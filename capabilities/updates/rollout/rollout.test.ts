@@ -172,8 +172,24 @@ const rows: Row[] = [
       buildObservedInstance("shop-0", { ...OUTDATED_REVISION, status: PRIMARY_MEMBER_STATUS }),
       buildObservedInstance("shop-1", OUTDATED_REVISION),
     ],
-    overrides: { blockingActivity: "shop-3 joins" },
+    overrides: { findWait: () => "shop-3 joins" },
     step: "wait: shop-3 joins",
+  },
+  {
+    name: "restarts an instance that fails to start, although a scale-in is waiting for a primary",
+    instances: [buildObservedInstance("shop-0", { ...OUTDATED_REVISION, status: FAILED_STARTUP_STATUS })],
+    overrides: { findWait: () => "scaling" },
+    step: "restart shop-0: pod template old -> new",
+  },
+  {
+    name: "keeps the pod whose deleted volume holds the pre-restore data",
+    instances: [
+      buildObservedInstance("shop-0", { status: PRIMARY_MEMBER_STATUS }),
+      { ...buildObservedInstance("shop-1", OUTDATED_REVISION), volumeDeleted: true },
+      buildObservedInstance("shop-2"),
+    ],
+    overrides: { findWait: (activity) => (activity === "volumeRemoval" ? "the restore" : undefined) },
+    step: "wait: the restore",
   },
   {
     name: "waits until Kubernetes has observed the new template",

@@ -24,30 +24,17 @@ const leaderless = buildClusterMembers(
 );
 const named = (name: string): ObservedInstance => instances.find((one) => one.name === name)!;
 
-test.each<
-  [string, string, readonly [ClusterMembers, Parameters<typeof findPodDeletionBlocker>[2]?], string?]
->([
-  ["allows deleting the pod of a replica whose data the others hold", "shop-1", [led]],
-  ["keeps the primary's pod", "shop-0", [led], "a switchover away from shop-0"],
+test.each<[string, string, ClusterMembers, string?]>([
+  ["allows deleting the pod of a replica whose data the others hold", "shop-1", led],
+  ["keeps the primary's pod", "shop-0", led, "a switchover away from shop-0"],
   [
     "keeps the pod while there is no primary",
     "shop-1",
-    [leaderless],
+    leaderless,
     "a primary to be elected before restarting shop-1",
   ],
-  [
-    "keeps the pod that holds the pre-restore data",
-    "shop-1",
-    [led, { name: "back", preRestoreDataOn: "shop-1" }],
-    "MySQLRestore back to be concluded",
-  ],
-  [
-    "allows deleting the pod if another instance holds the pre-restore data",
-    "shop-1",
-    [led, { name: "back", preRestoreDataOn: "shop-2" }],
-  ],
-])("%s", (_, name, others, reason) => {
-  const found = findPodDeletionBlocker(named(name), ...others);
+])("%s", (_, name, members, reason) => {
+  const found = findPodDeletionBlocker(named(name), members);
   if (reason === undefined) expect(found).toBeUndefined();
   else expect(found).toMatch(new RegExp(`^${reason}`));
 });

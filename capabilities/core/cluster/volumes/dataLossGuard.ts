@@ -11,13 +11,9 @@ import type { ClusterMembers } from "../members/members";
 export function findPodDeletionBlocker(
   instance: Pick<ObservedInstance, "name" | "kind" | "member" | "volumeDeleted" | "usesEmptyDir">,
   members: ClusterMembers,
-  /** A restore that has not been concluded, and the instance that holds the pre-restore data. */
-  exchange?: { readonly name: string; readonly preRestoreDataOn?: string },
 ): string | undefined {
   const { name, volumeDeleted, usesEmptyDir } = instance;
   if (volumeDeleted !== true && usesEmptyDir !== true) return undefined;
-  if (exchange?.preRestoreDataOn === name)
-    return `MySQLRestore ${exchange.name} to be concluded, because the pre-restore data is on the volume of ${name}, which is marked for deletion`;
   if (usesEmptyDir && !isReplaceable(instance, members))
     return `manual intervention: ${name} stores its data in an emptyDir volume, and no other instance could restore it. Set spec.instances: 3 until the change is complete`;
   const reason = usesEmptyDir
