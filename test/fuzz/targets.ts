@@ -64,7 +64,12 @@ import { checkCorruptionLine, CORRUPTION_LINE_CORPUS } from "./corruptionMessage
 import { checkImportFilter, IMPORT_FILTER_CORPUS } from "./importFilter";
 import * as samples from "./corpus";
 import { checkDifferentialStreams, generateDifferentialSeed } from "./differentials";
-import { checkRedaction, corruptLoggedChanges, listAllTransactions } from "./transactionSearch";
+import {
+  checkRedaction,
+  corruptLoggedChanges,
+  listAllTransactions,
+  listKeysAndEffects,
+} from "./transactionSearch";
 import { checkCorruptedTablespace, corruptTablespace } from "./tablespaces";
 import { checkNamespacePolicy, POLICY_EXEMPTION_CORPUS } from "./namespacePolicy";
 import { checkTableName, TABLE_NAME_CORPUS } from "./tableNames";
@@ -355,6 +360,11 @@ export const FUZZ_TARGETS: readonly FuzzTarget[] = [
     name: "transaction-search",
     generateInput: corruptLoggedChanges,
     parse: (log) => assertChunkSizeIndependent((size) => listAllTransactions(splitIntoChunks(log, size))),
+  },
+  {
+    name: "skip-conflicts",
+    generateInput: corruptLoggedChanges,
+    parse: (log) => assertChunkSizeIndependent((size) => listKeysAndEffects(splitIntoChunks(log, size))),
   },
   byteTarget("redaction", REPLICATED_STATEMENT_CORPUS, checkRedaction),
   { name: "tablespaces", generateInput: corruptTablespace, parse: checkCorruptedTablespace },

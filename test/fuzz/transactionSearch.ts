@@ -2,7 +2,9 @@
 import assert from "node:assert/strict";
 import type { FoundTransaction } from "../../api/wire/transactionSearch";
 import { searchBinlog } from "../../lib/binlogSearch/scanner";
-import { redactStatement } from "../../lib/binlogSearch/statements";
+import { decodeQueryEvent, redactStatement } from "../../lib/binlogSearch/statements";
+import { visitBinlog } from "../../lib/binlogSearch/visit";
+import { listStatementEffects } from "../../workloads/restore/replay/skip/statementEffects";
 import type { RandomNumberSource } from "../kit/random";
 import { readLoggedChangesBinlog } from "../samples/loggedChanges";
 import { mutateSampleBytes } from "./mutate";
@@ -22,6 +24,17 @@ export async function listAllTransactions(chunks: AsyncIterable<Buffer>): Promis
   const found: FoundTransaction[] = [];
   const filter = { tables: [], kinds: [], minRows: 0 };
   await searchBinlog(chunks, { filter, includesGtid: () => true, onMatch: (one) => void found.push(one) });
+  return found;
+}
+
+/** Reads what the check of skipped transactions reads. */
+export async function listKeysAndEffects(chunks: AsyncIterable<Buffer>): Promise<unknown[]> {
+  const found: unknown[] = [];
+  const listener = { positions: [1, 0], onKey: (key: string | undefined) => void found.push(key) };
+  await visitBinlog(chunks, () => ({
+    onQuery: (event) => void found.push(listStatementEffects(decodeQueryEvent(event)?.sql ?? "", "lab")),
+    onRows: async ({ table, window, end }) => void (await table.rows?.count(window, end, listener)),
+  }));
   return found;
 }
 

@@ -113,6 +113,18 @@ describe("restore --skip", () => {
     expect([code, restores()]).toEqual([4, []]);
   });
 
+  test("passes --accept-skip-conflicts to both kinds of restore, and rejects it without --skip", async () => {
+    expect((await restoreLatest("--accept-skip-conflicts")).code).toBe(2);
+    const flags = [`--skip=${UUID}:25`, "--accept-skip-conflicts"];
+    expect((await restoreLatest(...flags)).err).toContain("cannot detect transactions that only read");
+    expect(restores()[0]?.spec.acceptSkipConflicts).toBe(true);
+    await restoreLatest(...flags, "--into=again");
+    expect(cli.api.find("MySQLCluster retail/again")).toHaveProperty(
+      "spec.bootstrap.restore.acceptSkipConflicts",
+      true,
+    );
+  });
+
   test("also applies to a new cluster", async () => {
     await restoreLatest(`--skip=${UUID}:25`, "--into=again");
     expect(cli.api.find("MySQLCluster retail/again")).toMatchObject({

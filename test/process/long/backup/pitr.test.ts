@@ -146,6 +146,7 @@ afterAll(async () => {
 interface RestoreRequest {
   readonly to: RestoreTarget;
   readonly skipGtids?: string;
+  readonly acceptSkipConflicts?: boolean;
   readonly key?: string;
 }
 
@@ -288,7 +289,7 @@ test("a replay failure reports MySQL's error and the transaction", async () => {
   // An order that was never written cannot be changed.
   const written = history.find(({ gtid }) => gtid.endsWith(":63"))?.gtid ?? "";
   await expectRejection(
-    { to: { latest: true }, skipGtids: written },
+    { to: { latest: true }, skipGtids: written, acceptSkipConflicts: true },
     /^binary log replay failed: .*executing transaction '[0-9a-f-]{36}:103'.*Can't find record in 'orders'/,
   );
 });

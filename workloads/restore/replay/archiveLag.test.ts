@@ -1,0 +1,47 @@
+import { expect, test } from "vitest";
+import { parseGtidSet } from "../../../api/mysql/gtid";
+import type { RestoreTarget } from "../../../api/wire/backups";
+import { describeMissingCommits, isArchiveBehind } from "./archiveLag";
+
+const UUID = "3e11fa47-71ca-11e1-9e33-c80aa9429562";
+const formatTime = (minute: number): string => `2026-11-21T09:${minute}:00Z`;
+const buildCheckpoint = (minute: number, last: number) =>
+  ({ format: 1, number: 1, at: formatTime(minute), gtids: `${UUID}:1-${last}` }) as const;
+const sourcePrimary = { at: formatTime(30), executed: `${UUID}:1-45` };
+const LATEST = { latest: true };
+
+test.each<[string, RestoreTarget, minute: number, last: number, boolean]>([
+  ["waits for the primary's transactions", LATEST, 31, 42, true],
+  ["waits for commits that the agent had not yet reported", LATEST, 29, 45, true],
+  ["starts after the requested upload", LATEST, 30, 45, false],
+  ["waits for a GTID that is not archived", { beforeGtid: `${UUID}:44` }, 15, 42, true],
+  ["does not wait for an archived GTID", { gtid: `${UUID}:42` }, 15, 42, false],
+  ["waits for a time within a long interval", { time: formatTime(20) }, 15, 42, true],
+  ["does not wait for an archived time", { time: formatTime(14) }, 15, 42, false],
+])("a restore %s", (_, to, ...[minute, last, expected]) => {
+  expect(
+    isArchiveBehind({ to, sourcePrimary }, buildCheckpoint(minute, last), Date.parse(sourcePrimary.at)),
+  ).toBe(expected);
+});
+
+test("latest names the transactions that were not archived in time", () => {
+  const describeUpTo = (last: number) =>
+    describeMissingCommits(
+      { to: LATEST, sourcePrimary },
+      parseGtidSet(`${UUID}:1-${last}`),
+      buildCheckpoint(15, 42),
+    );
+  expect(describeUpTo(42)).toMatch(/lacks 3 transactions .* after 2026-11-21T09:15:00Z.*:43-45\.$/);
+  expect(describeUpTo(46)).toBeUndefined();
+});
+
+test("without a reachable primary, latest does not wait and says where the archive ends", () => {
+  const [request, checkpoint] = [
+    { to: LATEST, sourcePrimary: { at: formatTime(30) } },
+    buildCheckpoint(15, 42),
+  ];
+  expect(isArchiveBehind(request, checkpoint, 0)).toBe(false);
+  expect(describeMissingCommits(request, parseGtidSet(checkpoint.gtids), checkpoint)).toContain(
+    checkpoint.at,
+  );
+});
