@@ -19,6 +19,7 @@ const FILES = {
     "test/process/long/backup/physicalBackup.test.ts",
     "test/process/long/backup/binlogArchive.test.ts",
     "test/process/long/backup/pitr.test.ts",
+    "test/process/long/backup/skipConflicts.test.ts",
     "test/process/long/backup/logicalBackup.test.ts",
     "test/process/long/backup/dumpRoundTrip.test.ts",
     "test/process/long/migration/sqlBootstrap.test.ts",

@@ -52,7 +52,13 @@ export const RESERVED_IN_JOB_PODS: ReservedPodNames = {
 /** Applies to `spec.keyProvider`, which is added to members, Jobs, the archiver and the replication link. */
 export const RESERVED_IN_KEY_READING_PODS: ReservedPodNames = {
   containers: [...RESERVED_IN_MEMBER_PODS.containers, ...RESERVED_IN_JOB_PODS.containers, "link"],
-  volumes: [...RESERVED_IN_MEMBER_PODS.volumes, ...RESERVED_IN_JOB_PODS.volumes, "snapshot", "other"],
+  volumes: [
+    ...RESERVED_IN_MEMBER_PODS.volumes,
+    ...RESERVED_IN_JOB_PODS.volumes,
+    "snapshot",
+    "other",
+    "upload-request",
+  ],
   folders: [...RESERVED_IN_MEMBER_PODS.folders, ...RESERVED_IN_JOB_PODS.folders, "/snapshot"],
 };
 
