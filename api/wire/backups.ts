@@ -165,6 +165,20 @@ export interface DumpManifest extends Omit<BackupManifest, "format"> {
    * a view on top of such a view.
    */
   readonly lostDefiners: readonly string[];
+  /** Absent up to 0.5.0. */
+  readonly checksums?: readonly DumpedTableChecksum[];
+}
+
+/** The result of workloads/dump/checksums.ts for one table. */
+export interface DumpedTableChecksum {
+  readonly database: string;
+  readonly name: string;
+  /** The number of columns. */
+  readonly columns: number;
+  /** The digest of the columns that are not generated. Absent if MySQL failed to compute it. */
+  readonly rows?: string;
+  /** The digest of each generated column that the table or an index stores. */
+  readonly generated?: Readonly<Record<string, string>>;
 }
 
 /** Each backup method has its own folder, so that the formats cannot be confused. */
