@@ -59,8 +59,8 @@ export async function reconcileOperations(
   );
   const turn = describeOperationWait(first?.metadata.name ?? "");
   const { metadata } = context.cluster;
-  for (const operation of waiting) {
-    if (operation === first) continue;
+  const others = waiting.filter((one) => one !== first);
+  for (const operation of others) {
     if (isOperationRunning(operation)) {
       await reportPause(store, operation, turn);
       continue;
@@ -72,7 +72,7 @@ export async function reconcileOperations(
   const active = await setRecordOwner(store, first, metadata);
   const decision = await advanceOperation({ context, store, dependencies }, active);
   const { finalOutcome, awaitsRollout, storedOperation = active } = decision ?? {};
-  const { instances = [] } = context.observed;
+  const { instances } = context.observed;
   const isNamed = ({ name: instance }: ObservedInstance) =>
     decision?.instancesToRestart?.includes(instance) === true;
   const reason = `requested by MySQLOperation ${active.metadata.name}`;
@@ -84,7 +84,7 @@ export async function reconcileOperations(
         .filter((one) => one !== first || !finalOutcome)
         .flatMap((one) => listUnfinishedRebuildTargets(one === first ? storedOperation : one)),
       name: active.metadata.name,
-      state: classifyOperation(context, decision),
+      state: classifyOperation(context, decision, others),
       ...(decision && selectDisruptions(decision)),
       awaitsRollout,
       ...(finalOutcome && { finishOperation: () => finishOperation(store, storedOperation, finalOutcome) }),
@@ -116,7 +116,10 @@ function observeHeldOperations(held: readonly DefaultedOperation[]): Partial<Obs
 function classifyOperation(
   context: ReconcileContext,
   decision: RecordedDecision | undefined,
+  others: readonly DefaultedOperation[],
 ): ObservedClusterState["operation"]["state"] {
+  // An overtaken operation resumes without consulting the table again.
+  if (others.some((one) => isOperationRunning(one) && !isStart(one))) return "running";
   if (!decision || decision.finalOutcome || isStart(decision.storedOperation)) return "idle";
   const needsRollout = decision.awaitsRollout === true || decision.instancesToRestart !== undefined;
   return needsRollout && isRolloutHeldByRestore(context) ? "held" : "running";

@@ -45,7 +45,7 @@ function classifyDisruption(steps: readonly ChangePlanStep[]): BackupDisruption 
 /** The line does not depend on whether a backup is running, because one may start before the change is applied. */
 export function describeEffectOnBackups(
   disruption: BackupDisruption | undefined,
-  { backup }: Pick<MySQLClusterSpec, "backup">,
+  { backup }: Pick<MySQLClusterSpec, "backup"> = {},
 ): string[] {
   if (disruption === undefined || !backup?.stores?.length) return [];
   const wait =

@@ -26,7 +26,7 @@ export function describeOperationPlan({
     first === undefined
       ? []
       : [`queue: this operation waits for MySQLOperation ${first} to finish${exception}`];
-  const backupLines = describeEffectOnBackups(classifyDisruption(next), facts.cluster?.spec ?? {});
+  const backupLines = describeEffectOnBackups(classifyDisruption(next), facts.cluster?.spec);
   return [...queueLines, ...lines, ...backupLines, ...describeWindow(next, facts)].map((line) =>
     createPlanEntry(path, line),
   );

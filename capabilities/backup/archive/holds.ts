@@ -78,9 +78,8 @@ export async function listHeldPaths(context: HoldContext, location: ArchiveLocat
   const paths = selectLastDurablePaths(backups, { cluster, now, ...location });
   const store = cluster.spec.backup?.stores?.find(({ name }) => name === location.store);
   const isInFolder = (path: string): boolean => getPathFolder(path) === location.folder;
-  for (const reader of readers) {
+  for (const reader of readers.filter(({ source }) => (source.to ?? source.skipGtids) !== undefined)) {
     const { namespace, source } = reader;
-    if (source.to === undefined && source.skipGtids === undefined) continue;
     if (source.backup === undefined && !isInFolder(joinStorePath(source.path))) continue;
     if (await holdsBackRetention(context, reader, { owner: cluster, store }))
       paths.push(await findReplayBase(kube, namespace, source));

@@ -52,10 +52,10 @@ test.each(
   ["MySQLRestore", "new cluster"].flatMap((kind) =>
     CASES.map(
       ([title, input, holds]) =>
-        [kind, title, holds ? "holds back" : "does not delay", input, holds] as const,
+        [kind, `${title} ${holds ? "holds back" : "does not delay"}`, input, holds] as const,
     ),
   ),
-)("a %s that %s %s retention", async (kind, _title, _verb, input, holds) => {
+)("a %s that %s retention", async (kind, _title, input, holds) => {
   const { namespace, ageHours = 0, podPhase, store = BUCKET, ownerStore = SHARED } = input;
   const harness = new BackupTestHarness();
   const { kube } = harness;

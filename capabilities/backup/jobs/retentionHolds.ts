@@ -73,19 +73,22 @@ export async function holdsBackRetention(
   reader: StoreReader,
   { owner, store }: RetainedStore,
 ): Promise<boolean> {
-  const { namespace, cluster, source, since = "" } = reader;
+  const { namespace, cluster, since = "" } = reader;
   const hasExpired = now.getTime() - Date.parse(since) >= PENDING_HOLD_MS;
   const { namespace: ownerNamespace = "" } = owner.metadata;
   const jobNamespace = cluster?.metadata.namespace ?? namespace;
-  if (isTrusted(namespace, owner) || isTrusted(jobNamespace, owner))
+  if ([namespace, jobNamespace].some((one) => isTrusted(one, owner)))
     return !hasExpired || isJobRunning(kube, reader);
-  const read = cluster?.spec.backup?.stores?.find(({ name }) => name === (source.store ?? name));
+  const read = findSourceStore(reader);
   if (!read || !store) return false;
   const isShared = read.ref && formatStoreRef(read, jobNamespace) === formatStoreRef(store, ownerNamespace);
   if ((!isShared || hasExpired) && !(await unlessForbidden(isJobRunning(kube, reader)))) return false;
   const location = await unlessForbidden(locateStore(kube, read, jobNamespace));
   return location !== undefined && location === (await locateStore(kube, store, ownerNamespace));
 }
+
+const findSourceStore = ({ cluster, source }: StoreReader): ClusterStoreEntry | undefined =>
+  cluster?.spec.backup?.stores?.find(({ name }) => name === (source.store ?? name));
 
 const formatStoreRef = ({ ref }: ClusterStoreEntry, namespace: string): string | undefined =>
   ref && `${ref.namespace ?? namespace}/${ref.name}`;

@@ -92,24 +92,23 @@ function decideNext(
   if (stuck) return restart(stuck);
   const health = assessHealth(candidates, members);
   const other = findWait?.("memberChange");
+  const requested = other === undefined && findImmediateRestart(candidates, restarts, members);
+  if (requested) return perform(requested);
   // The other work may be waiting for the broken instance, whose restart therefore goes first.
-  if (other !== undefined) return health.broken ? restart(health.broken) : wait(other);
-  const requested = findImmediateRestart(candidates, restarts, members);
-  if (requested)
-    return requested.do === "restart" ? restart(requested.instance) : switchOver(requested.instance);
   if (health.broken) return restart(health.broken);
+  if (other !== undefined) return wait(other);
   const next = steps.find(
     ({ instance }) => candidates.includes(instance) && !health.unready.includes(instance),
   );
   if (!next || !members.leader) return wait(health.waitsFor ?? "a primary");
-  const blocked = findStepDelay(next, { members, outdated, health }, input.pacing);
+  const blocked =
+    findStepDelay(next, { members, outdated, health }, input.pacing) ?? findEarlierWork(next, input);
   if (blocked) return { do: "wait", ...blocked };
-  // A switchover that applies spec.readOnly restarts nothing.
-  const isRestart = next.do === "restart" || !hasOutdatedReadOnlyMode(next.instance);
-  const earlier = isRestart ? findWait?.("rollout", next.instance.name) : undefined;
-  if (earlier !== undefined) return wait(earlier);
-  return next.do === "switchover" ? switchOver(next.instance) : restart(next.instance);
+  return perform(next);
 
+  function perform(step: RollingRestartPlan["steps"][number]): RolloutStep {
+    return step.do === "switchover" ? switchOver(step.instance) : restart(step.instance);
+  }
   function restart(instance: ObservedInstance): RolloutStep {
     const waitsFor = findRestartBlocker(instance);
     if (waitsFor !== undefined) return wait(waitsFor);
@@ -119,6 +118,16 @@ function decideNext(
     if (isLastToUpgradeInGroup(from, members)) return restart(from);
     return { do: "switchover", from, reason: outdated.get(from) ?? "" };
   }
+}
+
+/** A switchover that applies spec.readOnly restarts nothing, so it does not wait for a backup. */
+function findEarlierWork(
+  next: RollingRestartPlan["steps"][number],
+  { findWait }: RolloutInput,
+): RolloutDelay | undefined {
+  if (next.do === "switchover" && hasOutdatedReadOnlyMode(next.instance)) return undefined;
+  const waitsFor = findWait?.("rollout", next.instance.name);
+  return waitsFor === undefined ? undefined : { waitsFor };
 }
 
 /** Group Replication rejects a switchover to a newer MySQL version, but elects one when the primary leaves. */
