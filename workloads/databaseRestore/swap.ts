@@ -7,6 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { quoteIdentifier, quoteStringList } from "../../api/mysql/quote";
 import { buildStagingDatabaseName, type StagingDatabaseRole } from "../../api/wire/stagingDatabases";
 import type { SqlResultRow, SqlQueryFunction } from "../job/mysqld";
+import { describeLowCounters, raiseIncomingCounters } from "./counters";
 import { buildTableCondition } from "./foreignKeys";
 import { planTableRenames, getOppositeDatabaseSet, type DatabaseSwapRequest } from "./moves";
 import { observeSwap } from "./observeSwap";
@@ -47,7 +48,7 @@ const LOCK_WAIT_TIMEOUT = 1205;
 
 /**
  * Swaps in the restored or the previous databases, resuming an interrupted swap if there is one.
- * @returns a message for each view or stored program that MySQL refuses to recreate
+ * @returns a message for each view, stored program or counter that MySQL refuses to recreate
  */
 export async function swapDatabases(
   query: SqlQueryFunction,
@@ -156,8 +157,11 @@ async function tryMoveTables(
   let areMoved = false;
   try {
     await query(`SET SESSION lock_wait_timeout=${LOCK_TIMEOUT_SECONDS}`);
+    // Only the counters that move in the meantime then have to be raised while clients wait.
+    await raiseIncomingCounters(query, request, record);
     await query(`LOCK TABLES ${allLocks.map((at) => `${at} WRITE`).join(", ")}`);
     if (JSON.stringify(await observeSwap(query, request, record)) !== JSON.stringify(observed)) return false;
+    await raiseIncomingCounters(query, request, record);
     // An interrupted attempt has already saved the schema objects, from when they were still complete.
     const updated = record.unsettled
       ? record
@@ -217,7 +221,10 @@ async function recreateSchemaObjects(
   for (const options of record.tables ? [] : incoming.databases)
     await query(`ALTER DATABASE ${quoteIdentifier(options.name)}${formatCharsetClause(options)}`);
   const missing = incoming.programs.filter((one) => !isAttachedToTable(one) || !present.has(getKey(one)));
-  const refused = await createStoredObjects(query, missing);
+  const refused = [
+    ...(await createStoredObjects(query, missing)),
+    ...(await describeLowCounters(query, { id, newLiveSet }, record)),
+  ];
   // A grant may refer to a routine or account that no longer exists.
   for (const grant of record[lastInUse]?.grants ?? []) await ignoreRejection(query(grant));
   await dropEmpty(

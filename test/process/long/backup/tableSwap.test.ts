@@ -245,3 +245,38 @@ test("a retry completes a swap of tables that was interrupted at any statement",
     }
   }
 }, 600_000);
+
+const AUDIT = { database: "shop", name: "audit" };
+
+async function issueAuditId(): Promise<number> {
+  await run("INSERT INTO shop.audit () VALUES ()");
+  return Number((await readColumn("SELECT MAX(n) FROM shop.audit"))[0]);
+}
+
+test("issues no ID twice after a swap or a revert, even one issued just before the lock", async () => {
+  await stage({ tables: [AUDIT] }, "INSERT INTO shop.audit (n) VALUES (199)", "DELETE FROM shop.audit");
+  const refused = await server.inOneSession((query) =>
+    swapDatabases(
+      async (statement) => {
+        if (statement.startsWith("LOCK TABLES")) expect(await issueAuditId()).toBe(200);
+        return query(statement);
+      },
+      { id: ID, newLiveSet: "restored" },
+    ),
+  );
+  expect(refused).toEqual([]);
+  expect(await issueAuditId()).toBe(201);
+  expect(await runStep("revert")).toEqual([]);
+  expect(await issueAuditId()).toBe(202);
+});
+
+test("reports a counter that does not fit the restored column, and keeps the table writable", async () => {
+  await stage(
+    { tables: [AUDIT] },
+    "ALTER TABLE shop.audit MODIFY n BIGINT AUTO_INCREMENT, AUTO_INCREMENT=9007199254740993",
+  );
+  expect(await runStep("take")).toEqual([
+    expect.stringMatching(/^AUTO_INCREMENT=9007199254740993 of table shop\.audit,/),
+  ]);
+  expect(await issueAuditId()).toBe(5);
+});
