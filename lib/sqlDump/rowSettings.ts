@@ -15,6 +15,8 @@ export interface RowSettings {
 
 export const UTC = "+00:00";
 
+export const isFixedOffset = (timeZone: string): boolean => /^[+-]/.test(timeZone);
+
 /** Accepts any value that the original server accepted. */
 export const DEFAULT_ROW_SETTINGS: RowSettings = {
   timeZone: UTC,
@@ -25,21 +27,22 @@ export const DEFAULT_ROW_SETTINGS: RowSettings = {
 const RESULT_MODES = /NO_UNSIGNED_SUBTRACTION|PAD_CHAR_TO_FULL_LENGTH|TIME_TRUNCATE_FRACTIONAL/g;
 const SAMPLED_ROWS = 10_000;
 
-/** Returns the settings that correspond to the server's defaults. A pod's system time zone is UTC. */
+/** Returns the settings that correspond to a server's defaults. A pod's system time zone is UTC. */
+export const deriveRowSettings = (timeZone: string, sqlMode: string): RowSettings => ({
+  timeZone: /^(SYSTEM|(Etc\/)?UTC)$/i.test(timeZone) ? UTC : timeZone,
+  sqlMode: [DEFAULT_ROW_SETTINGS.sqlMode, ...(sqlMode.toUpperCase().match(RESULT_MODES) ?? [])].join(","),
+});
+
 export async function readServerRowSettings(query: QueryFunction): Promise<RowSettings> {
   const [row = {}] = await query("SELECT @@GLOBAL.time_zone time_zone, @@GLOBAL.sql_mode sql_mode");
-  const zone = String(row["time_zone"]);
-  return {
-    timeZone: /^(SYSTEM|(Etc\/)?UTC)$/i.test(zone) ? UTC : zone,
-    sqlMode: [DEFAULT_ROW_SETTINGS.sqlMode, ...(String(row["sql_mode"]).match(RESULT_MODES) ?? [])].join(","),
-  };
+  return deriveRowSettings(String(row["time_zone"]), String(row["sql_mode"]));
 }
 
 /** Returns those of the server's settings that matter to a table, or undefined if none does. */
 export function selectRowSettings(server: RowSettings, table: TableExpressions): RowSettings | undefined {
-  const timeZone = table.usesTimeZone ? server.timeZone : UTC;
-  const isDefault = timeZone === UTC && server.sqlMode === DEFAULT_ROW_SETTINGS.sqlMode;
-  return table.hasExpressions && !isDefault ? { timeZone, sqlMode: server.sqlMode } : undefined;
+  if (table.usesTimeZone) return server;
+  const needsModes = table.hasExpressions && server.sqlMode !== DEFAULT_ROW_SETTINGS.sqlMode;
+  return needsModes ? { ...server, timeZone: UTC } : undefined;
 }
 
 /**
@@ -73,7 +76,7 @@ export async function chooseRowSettings(
 /** A server without time zone tables would reject a named zone, so it uses its own default instead. */
 export function buildRowSettingsStatement({ timeZone, sqlMode }: RowSettings): string {
   const quoted = quoteDumpString(timeZone);
-  const zone = /^[+-]/.test(timeZone)
+  const zone = isFixedOffset(timeZone)
     ? quoted
     : `IF(CONVERT_TZ(NOW(),'${UTC}',${quoted}) IS NULL,@@GLOBAL.time_zone,${quoted})`;
   return `SET time_zone=${zone}, sql_mode=${quoteDumpString(sqlMode)}`;
@@ -81,3 +84,8 @@ export function buildRowSettingsStatement({ timeZone, sqlMode }: RowSettings): s
 
 export const formatRowSettingsLine = (settings: RowSettings): Buffer =>
   Buffer.from(`${buildRowSettingsStatement(settings)};\n`);
+
+export function parseRowSettingsLine(text: string): RowSettings | undefined {
+  const [, timeZone, sqlMode = ""] = /^SET time_zone=.*'([^']+)'\)?, sql_mode='([^']*)';$/m.exec(text) ?? [];
+  return timeZone === undefined ? undefined : { timeZone, sqlMode };
+}

@@ -2,9 +2,10 @@
  * Turns table rows into INSERT statements. The server formats the rows (literals.ts), and this module only
  * groups them.
  */
-import { quoteIdentifier, quoteQualifiedName } from "../../api/mysql/quote";
+import { quoteDumpString, quoteIdentifier, quoteQualifiedName } from "../../api/mysql/quote";
 import { getErrorMessage } from "../../utils/errorMessage";
-import { buildColumnLiteralExpression, type DumpedColumn } from "./literals";
+import { buildColumnLiteralExpression } from "./literals";
+import type { DumpedTable } from "./table";
 
 /** The same size as mysqldump uses. A single row may exceed it. */
 const STATEMENT_BYTES = 2 ** 20;
@@ -39,15 +40,18 @@ export async function* dumpTableRows(
   client: RowClient,
   db: string,
   name: string,
-  columns: readonly DumpedColumn[],
+  { columns, rowSettings: settings }: DumpedTable,
 ): AsyncGenerator<Buffer> {
   // A table may have only generated columns.
   const row = columns.map(buildColumnLiteralExpression).join(",',',") || "''";
   const table = quoteQualifiedName(db, name);
   client.send(`SELECT CONCAT(',(',${row},')') FROM ${table};\nSELECT ';';\n`);
   const names = columns.map((column) => quoteIdentifier(column.name)).join(",");
+  // Replicas evaluate the expressions too. Without the hint, the binary log has the time zone only if the
+  // statement's first row has used it, which a NULL does not.
+  const hint = settings ? `/*+ SET_VAR(time_zone=${quoteDumpString(settings.timeZone)}) */ ` : "";
   try {
-    yield* groupRowsIntoInserts(`INSERT INTO ${quoteIdentifier(name)} (${names}) VALUES `, () =>
+    yield* groupRowsIntoInserts(`INSERT ${hint}INTO ${quoteIdentifier(name)} (${names}) VALUES `, () =>
       client.read(),
     );
   } catch (error) {

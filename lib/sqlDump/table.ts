@@ -14,7 +14,7 @@ export interface DumpedTable {
   readonly definition: string;
   /** The columns that are not generated. */
   readonly columns: readonly DumpedColumn[];
-  /** Set if the rows must be loaded under other settings than the default ones. */
+  /** Set if the rows must be loaded under particular settings. */
   readonly rowSettings?: RowSettings;
 }
 
@@ -23,7 +23,7 @@ const SESSION =
   "SET SESSION character_set_results=binary, time_zone='+00:00', sql_mode='', sql_quote_show_create=ON";
 
 export interface TableColumn extends DumpedColumn {
-  readonly isGenerated: boolean;
+  readonly kind: "ordinary" | "stored" | "virtual";
 }
 
 export async function readTableColumns(
@@ -32,15 +32,16 @@ export async function readTableColumns(
   name: string,
 ): Promise<TableColumn[]> {
   const rows = await query(
-    `SELECT column_name name, data_type type, column_type full, character_set_name charset, generation_expression <> '' computed
+    `SELECT column_name name, data_type type, column_type full, character_set_name charset,
+       IF(generation_expression = '', 'ordinary', IF(extra LIKE '%STORED%', 'stored', 'virtual')) kind
      FROM information_schema.columns WHERE table_schema = ${quoteDumpString(db)} AND table_name = ${quoteDumpString(name)} ORDER BY ordinal_position`,
   );
-  return rows.map(({ name: column, type, full, charset, computed }) => ({
+  return rows.map(({ name: column, type, full, charset, kind }) => ({
     name: String(column),
     type: String(type),
     fullType: String(full),
     charset: charset === null ? undefined : String(charset),
-    isGenerated: String(computed) === "1",
+    kind: String(kind) as TableColumn["kind"],
   }));
 }
 
@@ -51,7 +52,7 @@ export async function readTableDefinition(
   name: string,
 ): Promise<DumpedTable> {
   await query(SESSION);
-  const columns = (await readTableColumns(query, db, name)).filter(({ isGenerated }) => !isGenerated);
+  const columns = (await readTableColumns(query, db, name)).filter(({ kind }) => kind === "ordinary");
   const database = quoteIdentifier(db);
   const table = `${database}.${quoteIdentifier(name)}`;
   const [row] = await query(`SHOW CREATE TABLE ${table}`);

@@ -60,7 +60,7 @@ export async function withPrimarySession<T>(
   }
 }
 
-async function connectWithRetries({
+export async function connectWithRetries({
   host,
   port,
   user,

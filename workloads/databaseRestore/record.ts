@@ -43,12 +43,16 @@ export interface DatabaseRestoreRecord extends RestoreScope {
   readonly restored: SchemaObjects;
   /** The backup and position that were loaded. Absent in records of releases before 0.4.0. */
   readonly origin?: Pick<RestoredDataMarker, "path" | "gtids" | "restoredTo">;
+  /** The warnings of the Job that loaded the data. A repeated Job reports them again. */
+  readonly warnings?: readonly string[];
   /** The objects of the previous databases, saved during the swap. */
   readonly former?: SchemaObjects;
   /** Set while the stored objects of the live databases are being recreated. */
   readonly unsettled?: true;
   /** The objects that MySQL rejected in the last swap. A repeated Job reports them again. */
   readonly refused?: readonly string[];
+  /** The MySQLRestore was deleted or has failed, so no Job may move tables any more. */
+  readonly cancelled?: true;
 }
 
 export interface DatabaseRestoreState {

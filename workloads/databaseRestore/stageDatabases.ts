@@ -5,7 +5,7 @@
  */
 import type { RestoreJobConfig } from "../../api/wire/backups";
 import type { PartialRestoreConfig, TableSelection } from "../../api/wire/restore";
-import { buildStagingDatabaseName } from "../../api/wire/stagingDatabases";
+import type { TableName } from "../../api/mysql/tableName";
 import {
   NON_DURABLE_MYSQLD_OPTIONS,
   buildJobMysqldConfig,
@@ -13,7 +13,7 @@ import {
   type SqlQueryFunction,
 } from "../job/mysqld";
 import { startDumpSourceServer } from "../dump/sourceServer";
-import { createByteRateLimiter, throttleStream } from "../job/rateLimiter";
+import { createByteRateLimiter } from "../job/rateLimiter";
 import { restorePhysicalBackup, type PhysicalRestoreResult } from "../restore/physical";
 import { resolveRestoreDestination } from "../dataDirectory/target";
 import {
@@ -22,10 +22,9 @@ import {
   filterUserDatabases,
   ignoresNameCase,
 } from "../dump/databases";
-import { loadSqlStream } from "../dump/load";
-import { streamDatabaseDump } from "../dump/read";
 import { findLogicalBackup, restoreLogicalBackup } from "../dump/restore";
 import { assertRestorable, assertSpaceForDatabases } from "./checks";
+import { copyStagedDatabases } from "./copyStaged";
 import { dropSetAsideDatabases } from "./swap";
 import { isFailoverError, withPrimarySession, readPrimaryLogin, type PrimaryLogin } from "./primary";
 import { createDatabaseRestoreRecord, readDatabaseRestoreRecord, type DatabaseRestoreRecord } from "./record";
@@ -64,7 +63,8 @@ export async function stageRestoredDatabases(
     if (!found) await dropSetAsideDatabases(query, id);
     return { loaded: found?.record, selection: tables };
   });
-  const restored = await restoreEntireBackup(config, dependencies);
+  const restored = await restoreEntireBackup(config, dependencies, (table) => isRequested(config, table));
+  for (const warning of loaded?.warnings ?? []) dependencies.progress.warn?.(warning);
   // The newest backup or position may have moved on since an earlier Job loaded the databases.
   if (loaded)
     return { ...(loaded.origin ?? restored), manifest: restored.manifest, dataOptions: restored.dataOptions };
@@ -79,14 +79,25 @@ export async function stageRestoredDatabases(
   return restored;
 }
 
+/** Ignores case, as the cluster may do. */
+function isRequested({ databases, selection }: PartialRestoreConfig, table: TableName): boolean {
+  const isSame = (one: string, other: string): boolean => one.toLowerCase() === other.toLowerCase();
+  return selection
+    ? selection.tables.some(
+        ({ database, name }) => isSame(database, table.database) && isSame(name, table.name),
+      )
+    : databases.some((database) => isSame(database, table.database));
+}
+
 /** A logical backup is also restored in full, because its views may depend on other databases. */
 export async function restoreEntireBackup(
   config: RestoreJobConfig,
   dependencies: BackupJobDependencies,
+  isChecked?: (table: TableName) => boolean,
 ): Promise<RestoredSource> {
   const found = await findLogicalBackup(config, dependencies);
   if (!found) return restorePhysicalBackup(config, dependencies);
-  const { gtids, dataOptions } = await restoreLogicalBackup(found, config, dependencies);
+  const { gtids, dataOptions } = await restoreLogicalBackup(found, config, dependencies, isChecked);
   return { path: found.path, gtids, dataOptions, manifest: { ...found.manifest, format: 1 } };
 }
 
@@ -103,7 +114,7 @@ async function loadStagedDatabases(
   address: PrimaryLogin,
   { config, selection, dependencies, restored }: LoadContext,
 ): Promise<void> {
-  const { id, room, bytesPerSecond, clients } = config;
+  const { id, room, bytesPerSecond } = config;
   const { progress, signal } = dependencies;
   const { bytes, objects } = await server.inOneSession((query) =>
     selection ? stageTables(query, id, selection) : stageDatabases(query, id, config.databases),
@@ -111,7 +122,6 @@ async function loadStagedDatabases(
   assertSpaceForDatabases(bytes, room);
   const { path, gtids, restoredTo } = restored;
   const record = { ...objects, origin: { path, gtids, restoredTo } };
-  const stagedNames = record.names.map((name) => buildStagingDatabaseName(id, "restored", name));
   const throttle = createByteRateLimiter(bytesPerSecond, signal);
   const isRecorded = async (query: SqlQueryFunction): Promise<boolean> =>
     (await readDatabaseRestoreRecord(query, id)) !== undefined;
@@ -127,9 +137,16 @@ async function loadStagedDatabases(
           await query(SWAP_SESSION_SETUP_SQL);
           await assertParentsExist(query, tables, record.restored.programs);
         });
-      const dump = streamDatabaseDump({ server, signal, clients }, stagedNames);
-      await loadSqlStream(address, throttleStream(dump, throttle, progress));
-      return await withPrimarySession(address, (query) => createDatabaseRestoreRecord(query, id, record));
+      const warnings = await copyStagedDatabases(server, address, {
+        id,
+        names: record.names,
+        throttle,
+        progress,
+      });
+      for (const warning of warnings) progress.warn?.(warning);
+      return await withPrimarySession(address, (query) =>
+        createDatabaseRestoreRecord(query, id, { ...record, warnings }),
+      );
     } catch (error) {
       if (!signal.aborted && tries < MAX_LOAD_ATTEMPTS && isFailoverError(error)) continue;
       await withPrimarySession(

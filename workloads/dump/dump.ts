@@ -20,6 +20,7 @@ import { NON_DURABLE_MYSQLD_OPTIONS, type JobMysqld, type SqlResultRow } from ".
 import { createByteRateLimiter, type ByteRateLimiter } from "../job/rateLimiter";
 import type { BackupObjectStore } from "../store/store";
 import { dumpAccounts } from "./accounts";
+import { readSourceChecksums } from "./checksums";
 import { selectDatabases, DATABASE_SIZES_QUERY, filterUserDatabases, ignoresNameCase } from "./databases";
 import { restoreEventStatuses } from "./events";
 import { compressSchemaScript, verifyDumpSchema, type CompressedSchemaScript } from "./verifySchema";
@@ -55,7 +56,7 @@ export async function readDumpManifest(
 async function copyAndDump(work: BackupAttempt<DumpJobConfig>): Promise<DumpManifest> {
   const { config, dependencies, datadir } = work;
   const { mysqld, begunAt, dataAt, version, options, dataOptions } = await cloneBackupSource(work);
-  const { gtids, schemaScripts, files, administrators, lostDefiners } = await dumpCopy(work, {
+  const { gtids, schemaScripts, files, administrators, lostDefiners, checksums } = await dumpCopy(work, {
     mysqld,
     options: dataOptions,
   });
@@ -87,6 +88,7 @@ async function copyAndDump(work: BackupAttempt<DumpJobConfig>): Promise<DumpMani
     parts,
     administrators,
     lostDefiners,
+    checksums,
     files: files.map(({ identity, sections }) => ({
       ...identity,
       parts: sections.flat().map(({ name }) => name),
@@ -143,7 +145,7 @@ interface StoredDumpFile {
 
 const LARGE_TABLES_QUERY = `SELECT table_schema db, table_name name FROM information_schema.tables WHERE data_length >= ${LARGE_TABLE_BYTES}`;
 
-interface DumpContents extends Pick<DumpManifest, "administrators" | "lostDefiners"> {
+interface DumpContents extends Pick<DumpManifest, "administrators" | "lostDefiners" | "checksums"> {
   readonly files: readonly StoredDumpFile[];
   /** The same files without rows, for verification. */
   readonly schemaScripts: readonly CompressedSchemaScript[];
@@ -167,15 +169,19 @@ async function storeFiles(server: JobMysqld, work: DumpUpload): Promise<DumpCont
   };
   const names = selected.map(({ name }) => name);
   const largeTables = await server.query(LARGE_TABLES_QUERY);
+  const count = chooseDumpSessionCount(config.parallel);
+  const pendingChecksums = readSourceChecksums(server, names, { count, signal: dependencies.signal });
+  pendingChecksums.catch(() => undefined); // It is awaited after the files.
   for (const pendingFile of planFiles(source, names, largeTables)) await store(pendingFile);
   await work.writer.drain();
+  const checksums = await pendingChecksums;
   // Accounts are dumped last, because the server accepts no new connections afterwards.
   const { accountsSql, grantsSql, ...named } = await server.inOneSession((query) =>
     dumpAccounts(query, { databases: names, mustLoadGrantTables: true }),
   );
   await store({ identity: { holds: "grants" }, readWithoutRows: () => streamText(grantsSql) });
   await store({ identity: { holds: "accounts" }, readWithoutRows: () => streamText(accountsSql) });
-  return { files: [...files.slice(-1), ...files.slice(0, -1)], schemaScripts, ...named };
+  return { files: [...files.slice(-1), ...files.slice(0, -1)], schemaScripts, checksums, ...named };
 }
 
 interface PendingFile {

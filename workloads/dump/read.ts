@@ -49,16 +49,16 @@ export async function* streamDatabaseDump<Separate = never>(
   try {
     yield* fillDumpSkeleton<Buffer | Separate>(client.stdout as AsyncIterable<Buffer>, {
       table: (db, name) => server.inOneSession((query) => readTableDefinition(query, db, name)),
-      rows(db, name, { columns }) {
+      rows(db, name, table) {
         const replacement = separate?.(name, async function* () {
           const own = startRowClient(clientConfig);
           try {
-            yield* dumpTableRows(own, db, name, columns);
+            yield* dumpTableRows(own, db, name, table);
           } finally {
             own.close();
           }
         });
-        return replacement === undefined ? dumpTableRows(rows, db, name, columns) : [replacement];
+        return replacement === undefined ? dumpTableRows(rows, db, name, table) : [replacement];
       },
     });
     const { exitCode, stderr } = await client.exited;

@@ -21,6 +21,12 @@ import { readBackupParts } from "../repository/backups/parts";
 import { assertVolumeEmpty, resolveRestoreDestination } from "../dataDirectory/target";
 import { listRestoredUserAccounts } from "../dataDirectory/restoredAccounts";
 import { createZstdDecompressor } from "../../utils/zstd";
+import type { TableName } from "../../api/mysql/tableName";
+import { deriveRowSettings, UTC } from "../../lib/sqlDump/rowSettings";
+import { connectToJobMysqld, findChecksumDifferences } from "./checksums";
+import { describeDifferences, NO_CHECKSUMS_WARNING, type TableDifference } from "./differences";
+import { loadTables } from "./loadTables";
+import { chooseLoadSessionCount } from "./sessionPool";
 import { withTemporaryDefinerPrivileges } from "./definers";
 import { StatementRejectedError } from "../../lib/sqlDump/client";
 import { loadDumpInParallel, type LocalMysqlClientConfig } from "./parallelLoad";
@@ -58,11 +64,15 @@ export async function findLogicalBackup(
     : undefined;
 }
 
-/** Fills the volume unless an earlier attempt has done so. After a failure the volume is empty. */
+/**
+ * Fills the volume unless an earlier attempt has done so. After a failure the volume is empty.
+ * @param isChecked selects the tables whose differences are reported
+ */
 export async function restoreLogicalBackup(
   { path, manifest }: StoredLogicalBackup,
   config: RestoreJobConfig,
   dependencies: BackupJobDependencies,
+  isChecked: (table: TableName) => boolean = () => true,
 ): Promise<LogicalRestoreResult> {
   assertRestoreSupported(path, config);
   const key = await readBackupKey(config.key);
@@ -84,19 +94,11 @@ export async function restoreLogicalBackup(
   let accounts: readonly string[] = [];
   const datadirOptions = { mysqld, options, path, clusterId, listAccounts: () => accounts };
   const gtids = await createDatadirFromSql(target, datadirOptions, async (server) => {
-    const { signal } = dependencies;
-    const clientConfig: LocalMysqlClientConfig = {
-      socket: server.socket,
-      user: SQL_LOADER_ACCOUNT,
-      signal,
-      clients: config.clients,
-    };
-    const loadAll = async (...holds: readonly DumpFile["holds"][]): Promise<void> => {
-      for (const file of manifest.files)
-        if (holds.includes(file.holds))
-          await loadDumpFile(clientConfig, file, { backup: { path, manifest }, config, dependencies, key });
-    };
-    await loadDumpFilesInOrder(server, manifest.lostDefiners, loadAll);
+    await loadAndCompare(
+      server,
+      { backup: { path, manifest }, config, dependencies, key, dataOptions },
+      isChecked,
+    );
     // These rows tell the agent which accounts to lock or give new passwords
     // (agent/mysqld/credentials/restoredAccounts.ts).
     for (const name of manifest.administrators)
@@ -170,9 +172,40 @@ function assertRestoreSupported(path: string, { to, beside, joins }: RestoreJobC
 
 interface LoadContext {
   readonly backup: StoredLogicalBackup;
-  readonly config: Pick<RestoreJobConfig, "bytesPerSecond">;
+  readonly config: Pick<RestoreJobConfig, "bytesPerSecond" | "clients" | "options">;
+  readonly dataOptions: DataOptions;
   readonly dependencies: BackupJobDependencies;
   readonly key: Buffer | undefined;
+}
+
+async function loadAndCompare(
+  server: JobMysqld,
+  context: LoadContext,
+  isChecked: (table: TableName) => boolean,
+): Promise<void> {
+  const { files, lostDefiners, checksums } = context.backup.manifest;
+  const { signal, progress } = context.dependencies;
+  const client = { socket: server.socket, user: SQL_LOADER_ACCOUNT, signal, clients: context.config.clients };
+  // A full-text index reads its stopwords when it is created, so their database is also loaded in advance.
+  const [stopwordDatabase] = (context.dataOptions["innodb_ft_server_stopword_table"] ?? "").split("/");
+  const stopwordFile = files.find(({ database }) => database === stopwordDatabase);
+  const differences: TableDifference[][] = [];
+  await loadDumpFilesInOrder(server, lostDefiners, async (...holds) => {
+    for (const file of files.filter((one) => holds.includes(one.holds))) {
+      const found = await loadDumpFile(client, file, context);
+      if (file.holds === "database") differences.push(found.filter(({ table }) => isChecked(table)));
+      if (file.holds === "structure" && stopwordFile) await loadDumpFile(client, stopwordFile, context);
+    }
+  });
+  const sessions = {
+    connect: () => connectToJobMysqld(server),
+    count: chooseLoadSessionCount(),
+    signal,
+    progress,
+  };
+  if (checksums) differences.push(await findChecksumDifferences(checksums.filter(isChecked), sessions));
+  else progress.warn?.(NO_CHECKSUMS_WARNING);
+  for (const warning of describeDifferences(differences.flat())) progress.warn?.(warning);
 }
 
 /** @throws Error naming the file and the line */
@@ -180,9 +213,16 @@ async function loadDumpFile(
   server: LocalMysqlClientConfig,
   file: DumpFile,
   context: LoadContext,
-): Promise<void> {
+): Promise<TableDifference[]> {
+  const { default_time_zone: timeZone = UTC, sql_mode: sqlMode = "" } =
+    context.config.options ?? context.dataOptions;
   try {
-    await loadDumpInParallel(server, downloadStatements(file, context));
+    return await loadTables({
+      read: () => downloadStatements(file, context),
+      load: (statements) => loadDumpInParallel(server, statements),
+      serverSettings: deriveRowSettings(timeZone, sqlMode),
+      lacksSettings: context.backup.manifest.checksums === undefined,
+    });
   } catch (error) {
     if (!(error instanceof StatementRejectedError)) throw error;
     const at = error.line === undefined ? "" : `, line ${error.line}`;

@@ -11,9 +11,9 @@ const MAX_SECTION_BYTES = 4 * 2 ** 20;
 const SEMICOLON = 0x3b;
 const NEWLINE = 0x0a;
 
-const INSERT_START = "INSERT INTO ";
+const INSERT_START = "INSERT ";
 const INSERT_END = ")\n;\n";
-const BEFORE_ROWS = /^\/\*!40000 ALTER TABLE `.+` DISABLE KEYS \*\/;\n$/;
+export const BEFORE_ROWS = /^\/\*!40000 ALTER TABLE `.+` DISABLE KEYS \*\/;\n$/;
 
 /** The sections add up to the input. Anything that is not recognised keeps its order. */
 export async function* splitDumpSections(dump: AsyncIterable<Buffer>): AsyncGenerator<DumpSection> {
@@ -43,7 +43,7 @@ const isWholeInsert = (bytes: Buffer): boolean =>
   bytes.subarray(-INSERT_END.length).toString("latin1") === INSERT_END;
 
 /** Splits after each line that ends with a semicolon. Line breaks in values are always escaped. */
-async function* splitAtStatementEnds(dump: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+export async function* splitAtStatementEnds(dump: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   let parts: Buffer[] = [];
   let size = 0;
   for await (let rest of dump)

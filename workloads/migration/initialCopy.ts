@@ -34,7 +34,7 @@ export async function copyExternalServer(
 ): Promise<void> {
   const { data, options, outside, destination } = config;
   const target = resolveRestoreDestination({ data });
-  if ((await readRestoreMarker(target))?.path === EXTERNAL_SOURCE_PATH) return;
+  if ((await readRestoreMarker(target, dependencies.progress))?.path === EXTERNAL_SOURCE_PATH) return;
   await assertVolumeEmpty(data);
   const source = await ExternalServerSession.connectToAny(outside);
   try {
@@ -47,7 +47,7 @@ export async function copyExternalServer(
       `GRANT ALL ON ${ALL_DATABASES_GRANT_PATTERN} TO ${ownerAccount}`,
     ];
     const datadirOptions = {
-      mysqld: buildJobMysqldConfig(config, dependencies.signal),
+      mysqld: buildJobMysqldConfig(config, dependencies.signal, dependencies.progress),
       options: { ...options, ...PARALLEL_LOAD_OPTIONS },
       path: EXTERNAL_SOURCE_PATH,
       clusterId: "",
@@ -104,6 +104,7 @@ async function copy(context: CopyContext, structure: ExternalServerSchema): Prom
     socket: mysqld.socket,
     tables: structure.tables,
     isOnce: config.isOnce,
+    timeZone: config.destination.timeZone,
   });
   const changed = findFirstSchemaChange(structure, await structureNow());
   if (changed !== undefined)

@@ -7,12 +7,17 @@ import type { GtidSet } from "../../api/mysql/gtid";
 import { formatCount } from "../../utils/formatCount";
 import { getWrappedMysqlErrno } from "../binlog/source";
 import { SQL_LOADER_ACCOUNT } from "../dump/createDatadir";
+import { analyseExpressions } from "../../lib/sqlDump/expressions";
+import { chooseRowSettings } from "../../lib/sqlDump/rowSettings";
+import { describeDifferences, type TableDifference } from "../dump/differences";
 import { InsertSession, LOAD_SESSION_SQL } from "../dump/insertSession";
 import { chooseLoadSessionCount, SessionPool } from "../dump/sessionPool";
 import { getConnectionSocket } from "../../lib/mysqlProtocol/mysql2Client";
 import { planTableCopies, type TableCopyPlan } from "./keyRanges";
-import { buildRowCopySessionSql, buildRowLayout, type CopiedTable } from "./rows";
+import { buildRowCopySessionSql, buildRowLayout, type CopiedTable, type RowLayout } from "./rows";
 import type { ExternalServerSession } from "./server";
+import { quoteObjectName } from "./schema";
+import { readSourceRowSettings } from "./settings";
 import { beginConsistentSnapshot } from "./snapshot";
 import { TableCopy, type CopyReporter, type CopyWorker } from "./tableCopy";
 
@@ -29,6 +34,8 @@ export interface ParallelCopyOptions extends CopyReporter {
   readonly signal: AbortSignal;
   /** A one-time copy needs no GTID set. */
   readonly isOnce?: boolean | undefined;
+  /** The cluster's default time zone. */
+  readonly timeZone?: string | undefined;
   /** Defaults to what the Job's memory and cores allow. */
   readonly sessionCount?: number;
   readonly rangeBytes?: number;
@@ -42,7 +49,7 @@ export async function copyTablesFromSnapshot(options: ParallelCopyOptions): Prom
   const locking = await options.connect();
   signal.addEventListener("abort", interrupt);
   try {
-    const plans = await planTableCopies(locking, tables, options.rangeBytes);
+    const plans = await planCopies(locking, options);
     try {
       while (readers.length < sessionCount) readers.push(await options.connect());
     } catch (error) {
@@ -68,15 +75,35 @@ export async function copyTablesFromSnapshot(options: ParallelCopyOptions): Prom
   }
 }
 
+type CopyPlan = TableCopyPlan & { readonly layout: RowLayout };
+
+async function planCopies(source: ExternalServerSession, options: ParallelCopyOptions): Promise<CopyPlan[]> {
+  const isLegacySource = source.isMariadb || source.version.startsWith("5.");
+  const defaults = await readSourceRowSettings(source, options.timeZone);
+  const plans: CopyPlan[] = [];
+  for (const plan of await planTableCopies(source, options.tables, options.rangeBytes)) {
+    const { table } = plan;
+    const expressions = analyseExpressions(table.definition.toString());
+    const settings = await chooseRowSettings(
+      (sql) => source.queryRows(sql),
+      defaults,
+      quoteObjectName(table),
+      expressions,
+    );
+    plans.push({ ...plan, layout: buildRowLayout(table, isLegacySource, settings) });
+  }
+  return plans;
+}
+
 const disconnect = (connection: Connection): void => void getConnectionSocket(connection).destroy();
 
 async function copyTables(
   readers: readonly ExternalServerSession[],
-  plans: readonly TableCopyPlan[],
+  plans: readonly CopyPlan[],
   options: ParallelCopyOptions,
 ): Promise<void> {
-  const { source, socket, progress } = options;
-  const isLegacySource = source.isMariadb || source.version.startsWith("5.");
+  const { socket, progress } = options;
+  const differences: TableDifference[] = [];
   const workers: CopyWorker[] = [];
   try {
     for (const { connection } of readers) {
@@ -89,9 +116,10 @@ async function copyTables(
     const pool = new SessionPool(workers);
     for (const [at, plan] of plans.entries()) {
       progress.describeStep?.(`table ${at + 1} of ${plans.length} (${plan.table.db}.${plan.table.name})`);
-      await new TableCopy(plan, buildRowLayout(plan.table, isLegacySource), options).start(pool);
+      await new TableCopy(plan, plan.layout, options, differences).start(pool);
     }
     await pool.drain();
+    for (const warning of describeDifferences(differences)) progress.warn?.(warning);
   } finally {
     for (const { inserter, target } of workers) {
       inserter.close();

@@ -2,7 +2,13 @@
 import { Readable } from "node:stream";
 import type { Connection } from "mysql2/promise";
 import { quoteIdentifier } from "../../api/mysql/quote";
-import { buildColumnLiteralExpression, type DumpedColumn } from "../../lib/sqlDump/literals";
+import {
+  appendUtcOffset,
+  buildColumnLiteralExpression,
+  markOffsetColumns,
+  type DumpedColumn,
+} from "../../lib/sqlDump/literals";
+import type { RowSettings } from "../../lib/sqlDump/rowSettings";
 import { getConnectionSocket, visitRows } from "../../lib/mysqlProtocol/mysql2Client";
 import {
   buildInsertSyntax,
@@ -11,11 +17,15 @@ import {
   type RowBatch,
   type RowSyntax,
   type FieldFormat,
+  type GeneratedFields,
   type TableChecksum,
 } from "./rowEncoding";
 import { quoteObjectName, type ExternalTableDefinition } from "./schema";
 
-export type CopiedTable = Pick<ExternalTableDefinition, "db" | "name" | "columns">;
+export type CopiedTable = Pick<
+  ExternalTableDefinition,
+  "db" | "name" | "columns" | "storedColumns" | "definition"
+>;
 
 /**
  * QUOTE treats bytes as text in the connection's character set, and every byte is valid in latin1. A range
@@ -39,10 +49,11 @@ interface SelectedField {
   readonly format: FieldFormat;
 }
 
-function selectField(column: DumpedColumn, isLegacySource: boolean): SelectedField {
+export function selectField(column: DumpedColumn, isLegacySource: boolean): SelectedField {
   const { type } = column;
   const value = quoteIdentifier(column.name);
   if (isExactNumberType(type) || type === "year") return { expression: value, format: "number" };
+  if (column.needsOffset) return { expression: appendUtcOffset(value), format: "bytes" };
   // MySQL 5.7 cannot cast to DOUBLE.
   if (type === "float") return { expression: `CONCAT(${value}*1e0)`, format: "bytes" };
   if (type === "double") return { expression: `CONCAT(${value})`, format: "bytes" };
@@ -63,26 +74,38 @@ export interface RowLayout {
   readonly syntax: RowSyntax;
   readonly formats: readonly FieldFormat[];
   readonly uncheckedFields: number;
+  /** These fields are compared, but not loaded. */
+  readonly generatedFields: GeneratedFields;
+  readonly settings: RowSettings | undefined;
 }
 
 /** @param isLegacySource whether the source is MySQL 5.7 or MariaDB, which print JSON documents differently */
-export function buildRowLayout(table: CopiedTable, isLegacySource: boolean): RowLayout {
-  const unchecked = table.columns.filter(({ type }) => isLegacySource && type === "json");
-  const columns = [...new Set([...unchecked, ...table.columns])];
+export function buildRowLayout(
+  table: CopiedTable,
+  isLegacySource: boolean,
+  settings?: RowSettings,
+): RowLayout {
+  const isUnchecked = ({ type }: DumpedColumn): boolean => isLegacySource && type === "json";
+  const unchecked = table.columns.filter(isUnchecked);
+  const columns = markOffsetColumns([...new Set([...unchecked, ...table.columns])], settings);
+  const stored = table.storedColumns?.filter((column) => !isUnchecked(column)) ?? [];
   const fields = columns.map((column) => selectField(column, isLegacySource));
   // A table may have only generated columns.
   if (fields.length === 0) fields.push({ expression: "''", format: "literal" });
   const names = columns.map((column) => quoteIdentifier(column.name)).join(",");
   const name = quoteObjectName(table);
   const hasLiterals = fields.some(({ format }) => format === "literal");
+  const selected = [...fields, ...stored.map((column) => selectField(column, isLegacySource))];
   return {
-    selectSql: `SELECT ${fields.map(({ expression }) => expression).join(",")} FROM ${name}`,
+    selectSql: `SELECT ${selected.map(({ expression }) => expression).join(",")} FROM ${name}`,
     loadDataSql: hasLiterals
       ? undefined
       : `LOAD DATA LOCAL INFILE 'rows' INTO TABLE ${name} CHARACTER SET binary (${names})`,
     syntax: hasLiterals ? buildInsertSyntax(`INSERT INTO ${name} (${names}) VALUES`) : LOAD_DATA_SYNTAX,
     formats: fields.map(({ format }) => format),
     uncheckedFields: unchecked.length,
+    generatedFields: { firstField: fields.length, names: stored.map((column) => column.name) },
+    settings,
   };
 }
 

@@ -26,6 +26,8 @@ export interface ExternalTableDefinition extends QualifiedObjectName {
   readonly definition: Buffer;
   /** The columns that are not generated. */
   readonly columns: readonly DumpedColumn[];
+  /** The generated columns that are stored. */
+  readonly storedColumns?: readonly DumpedColumn[];
   /** The quoted names of the columns whose definition may have `?` in place of another character. */
   readonly uncertainColumns?: readonly string[];
 }
@@ -66,7 +68,8 @@ const SESSION =
 const NOT_SYSTEM_SCHEMA = "NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')";
 const DATABASES = `SELECT schema_name db, default_character_set_name charset, default_collation_name collation FROM information_schema.schemata ORDER BY 1`;
 const TABLES = `SELECT 'TABLE' kind, table_schema db, table_name name, table_type type FROM information_schema.tables WHERE table_type <> 'VIEW' AND table_schema ${NOT_SYSTEM_SCHEMA} ORDER BY 2, 3`;
-const COLUMNS = `SELECT table_schema db, table_name name, column_name field, data_type type, column_type full, character_set_name charset FROM information_schema.columns WHERE table_schema ${NOT_SYSTEM_SCHEMA} AND IFNULL(generation_expression, '') = '' ORDER BY 1, 2, ordinal_position`;
+const buildColumnsQuery = (condition: string): string =>
+  `SELECT table_schema db, table_name name, column_name field, data_type type, column_type full, character_set_name charset FROM information_schema.columns WHERE table_schema ${NOT_SYSTEM_SCHEMA} AND ${condition} ORDER BY 1, 2, ordinal_position`;
 /** Routines come first because views may call functions. A table's triggers fire in creation order. */
 const PROGRAMS = [
   `SELECT routine_type kind, routine_schema db, routine_name name FROM information_schema.routines WHERE routine_type IN ('FUNCTION', 'PROCEDURE') ORDER BY 1, 2, 3`,
@@ -103,7 +106,10 @@ export async function readExternalSchema(
 ): Promise<ExternalServerSchema> {
   await server.queryRows(SESSION);
   const reader = new SchemaReader(server, destination);
-  const columns = groupColumns(await reader.query(COLUMNS));
+  const columns = groupColumns(
+    await reader.query(buildColumnsQuery("IFNULL(generation_expression, '') = ''")),
+  );
+  const stored = groupColumns(await reader.query(buildColumnsQuery("extra LIKE '%STORED GENERATED%'")));
   const tables: ExternalTableDefinition[] = [];
   // The preflight check rejects MariaDB's other table types.
   const baseTables = (await reader.listIncluded(TABLES)).filter(
@@ -122,7 +128,14 @@ export async function readExternalSchema(
       stripServerSpecificClauses(server.isMariadb ? translateMariadbTableDefinition(shown) : shown),
       "latin1",
     );
-    tables.push({ db: object.db, name: object.name, definition, columns: ownColumns, uncertainColumns });
+    tables.push({
+      db: object.db,
+      name: object.name,
+      definition,
+      columns: ownColumns,
+      storedColumns: stored.get(quoted),
+      uncertainColumns,
+    });
   }
   const databases = await reader.query(DATABASES);
   const collations = new Map(databases.map((row) => [readField(row, "db"), readField(row, "collation")]));

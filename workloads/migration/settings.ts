@@ -3,6 +3,7 @@ import { quoteString } from "../../api/mysql/quote";
 import { DEFAULT_SQL_MODE } from "../../api/mysql/initialData";
 import { listTimeZoneOffsets } from "../../api/mysql/timeZones";
 import type { MigrationDestination } from "../../api/wire/externalServer";
+import { deriveRowSettings, type RowSettings } from "../../lib/sqlDump/rowSettings";
 import { translateMariadbSqlMode } from "./mariadb";
 import type { ExternalServerSession } from "./server";
 
@@ -50,6 +51,15 @@ export async function readSystemTimeZone(
   return systemOffsets.every((offset) => offset === 0)
     ? "SYSTEM"
     : nameTimeZone(systemOffsets, sampleTimes, [timeZone]);
+}
+
+/** Returns the source's defaults, with a time zone that the cluster knows. */
+export async function readSourceRowSettings(
+  server: ExternalServerSession,
+  clusterZone = "SYSTEM",
+): Promise<RowSettings> {
+  const { zoneOffsets, sampleTimes, timeZone, sqlMode } = await readSourceSettings(server);
+  return deriveRowSettings(nameTimeZone(zoneOffsets, sampleTimes, [timeZone, clusterZone]), sqlMode);
 }
 
 const formatOffset = (seconds = 0): string =>

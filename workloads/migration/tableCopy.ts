@@ -3,6 +3,12 @@ import { Readable } from "node:stream";
 import type { Connection, ResultSetHeader, RowDataPacket } from "mysql2/promise";
 import { getErrorMessage } from "../../utils/errorMessage";
 import { formatCount } from "../../utils/formatCount";
+import {
+  buildRowSettingsStatement,
+  DEFAULT_ROW_SETTINGS,
+  type RowSettings,
+} from "../../lib/sqlDump/rowSettings";
+import { compareGeneratedColumns, type TableDifference } from "../dump/differences";
 import type { InsertSession } from "../dump/insertSession";
 import type { SessionPool } from "../dump/sessionPool";
 import type { JobProgressTracker } from "../job/progress";
@@ -22,7 +28,7 @@ export interface CopyWorker {
 }
 
 export interface CopyReporter {
-  readonly progress: Pick<JobProgressTracker, "addBytes" | "describeStep">;
+  readonly progress: Pick<JobProgressTracker, "addBytes" | "describeStep" | "warn">;
   log(text: string): void;
 }
 
@@ -38,10 +44,12 @@ export class TableCopy {
     private readonly plan: TableCopyPlan,
     private readonly layout: RowLayout,
     private readonly reporter: CopyReporter,
+    /** Receives the generated columns that differ, which do not fail the copy. */
+    private readonly differences: TableDifference[],
   ) {
     this.name = quoteObjectName(plan.table);
-    this.sourceChecksum = new TableChecksum(layout.uncheckedFields);
-    this.copyChecksum = new TableChecksum(layout.uncheckedFields);
+    this.sourceChecksum = new TableChecksum(layout.uncheckedFields, layout.generatedFields);
+    this.copyChecksum = new TableChecksum(layout.uncheckedFields, layout.generatedFields);
   }
 
   /** Resolves when the last range has started. The worker that finishes last verifies the table. */
@@ -64,13 +72,15 @@ export class TableCopy {
 
   private async copyRange(worker: CopyWorker, range: string): Promise<void> {
     const { source, inserter, target } = worker;
-    const { loadDataSql } = this.layout;
+    const { loadDataSql, settings } = this.layout;
+    if (settings) await applySettings(worker, settings);
     for await (const batch of streamRowBatches(source, this.layout, range, this.sourceChecksum)) {
       await (loadDataSql === undefined
         ? inserter.execute(batch.bytes)
         : loadBatch(target, loadDataSql, batch));
       this.reporter.progress.addBytes(batch.bytes.length);
     }
+    if (settings) await applySettings(worker, DEFAULT_ROW_SETTINGS);
     await Promise.all([source.query(RELEASE_METADATA_LOCKS), this.readBack(target, range)]);
     this.copiedRanges += 1;
     if (this.hasAllRanges && this.copiedRanges === this.rangeCount) await this.verify(worker);
@@ -85,13 +95,21 @@ export class TableCopy {
     if (this.rangeCount > 1) await this.assertRangesComplete(source);
     if (this.rangeCount > 1 && String(this.copyChecksum) !== expected) {
       // If the two servers sort the key differently, a range holds different rows on each of them.
-      this.copyChecksum = new TableChecksum(this.layout.uncheckedFields);
+      this.copyChecksum = new TableChecksum(this.layout.uncheckedFields, this.layout.generatedFields);
       await this.readBack(target, "");
     }
     if (String(this.copyChecksum) !== expected)
       throw new Error(
         `the copy differs from the source: the source has ${expected}, but the copy has ${String(this.copyChecksum)}. Look for values that are invalid for their column's type or character set`,
       );
+    const { db: database, name } = this.plan.table;
+    this.differences.push(
+      ...compareGeneratedColumns(
+        { database, name },
+        this.sourceChecksum.generatedDigests,
+        this.copyChecksum.generatedDigests,
+      ),
+    );
     this.reporter.log(
       `copied and verified ${this.name} in ${formatCount(this.rangeCount, "range")}: ${expected} on both sides`,
     );
@@ -108,6 +126,11 @@ export class TableCopy {
         `the table has ${formatCount(total, "row")}, but its primary key returned ${this.sourceChecksum.rows}. Run on the source: CHECK TABLE ${this.name}`,
       );
   }
+}
+
+async function applySettings({ inserter, target }: CopyWorker, settings: RowSettings): Promise<void> {
+  const statement = buildRowSettingsStatement(settings);
+  await Promise.all([inserter.execute(Buffer.from(statement)), target.query(statement)]);
 }
 
 /** LOAD DATA LOCAL skips a row that violates a constraint, and reports that only as a warning. */

@@ -92,7 +92,7 @@ async function* streamDump(
       [table, result.tables] = [`, table ${name}`, result.tables + 1];
       return readTableDefinition((sql) => definitions.query(sql), database, name);
     },
-    rows: (_, name, { columns }) => dumpTableRows(rows, database, name, columns),
+    rows: (_, name, dumped) => dumpTableRows(rows, database, name, dumped),
   });
   for await (const chunk of dump) {
     result.bytes += chunk.length;

@@ -8,6 +8,7 @@
  * - ARCHIVE_S=60: seconds of writes to archive.
  * - SCALE=data or SCALE=tables: runs scale.ts instead, with GIB=10 or TABLES=20000.
  * - ONLY=replay: measures only the binary log replay, ROUNDS times, and writes backup-replay.json.
+ * - ONLY=check: runs restoreCheck.ts instead, with ROWS=1000000 and ROUNDS=2, and writes backup-check.json.
  *
  * The effect on clients and the replay are measured only at the first size. The 64 MiB/s limit that protects
  * the donor is lifted when measuring backup speed, but applies when measuring the effect on clients.
@@ -41,6 +42,7 @@ import {
   compareReplicaWithPrimary,
 } from "./measure";
 import { BackupBenchmarkCluster } from "./cluster";
+import { measureRestoreCheck } from "./restoreCheck";
 import { measureAtScale } from "./scale";
 
 const sizes = (process.env["GIB"] || "1").split(",").map(Number);
@@ -51,6 +53,7 @@ async function main(): Promise<void> {
   const archiveS = readPositiveNumberFromEnv("ARCHIVE_S", 60);
   await installMysqlPackage();
   if (process.env["SCALE"]) return measureAtScale(process.env["SCALE"]);
+  if (process.env["ONLY"] === "check") return measureRestoreCheck();
   return process.env["ONLY"] === "replay" ? measureReplay(archiveS) : measureAllSizes(archiveS);
 }
 

@@ -43,18 +43,31 @@ export function isDumpManifest(text: string): boolean {
  */
 export function parseDumpManifest(path: string, text: string): DumpManifest {
   const manifest = parseCommonManifestFields(path, text, 2) as unknown as DumpManifest;
-  const { files, parts, administrators, lostDefiners } = manifest;
+  const { files, parts, administrators, lostDefiners, checksums = [] } = manifest;
   if (![administrators, lostDefiners].every((names) => Array.isArray(names) && names.every(isNonEmptyString)))
     throw new InvalidManifestError(
       `the manifest of ${path} has no valid "administrators" or "lostDefiners" list`,
     );
   if (!Array.isArray(files) || files.length === 0 || !files.every(isFile))
     throw new InvalidManifestError(`the manifest of ${path} has no valid "files" list`);
+  if (!Array.isArray(checksums) || !checksums.every(isTableChecksum))
+    throw new InvalidManifestError(`the manifest of ${path} has an invalid "checksums" list`);
   const named = files.flatMap((file) => file.parts);
   const mismatchIndex = parts.findIndex(({ name }, at) => name !== named[at]);
   if (mismatchIndex >= 0 || named.length !== parts.length)
     throw new InvalidManifestError(`the manifest of ${path} lists different parts in "files" and "parts"`);
   return manifest;
+}
+
+function isTableChecksum(value: unknown): boolean {
+  if (!isJsonObject(value)) return false;
+  const { database, name, columns, rows = "", generated = {} } = value;
+  return (
+    [database, name].every(isNonEmptyString) &&
+    Number.isInteger(columns) &&
+    typeof rows === "string" &&
+    isJsonObject(generated)
+  );
 }
 
 function isFile(value: unknown): value is DumpFile {

@@ -199,6 +199,33 @@ describe.each(SERIES)("a parallel copy from %s", (series) => {
 
   afterAll(() => external.close());
 
+  test("keeps generated values from the source's time zone, and names those from another zone", async () => {
+    const columns = "id INT PRIMARY KEY, ts TIMESTAMP NULL, h INT AS (HOUR(ts)) STORED";
+    const rows = "(id, ts) VALUES (1, '2026-03-01 05:00'), (2, NULL), (3, 0)";
+    const [{ zone } = { zone: "" }] = await query(external, "SELECT @@GLOBAL.time_zone zone");
+    await external.run([
+      "CREATE DATABASE zoned",
+      "USE zoned",
+      "SET GLOBAL time_zone='+09:00', SESSION time_zone='+09:00', SESSION sql_mode=''",
+      `CREATE TABLE loaded (${columns})`,
+      `CREATE TABLE inserted (${columns}, e ENUM('', 'a'))`,
+      `CREATE TABLE other (${columns})`,
+      `INSERT INTO loaded ${rows}`,
+      `INSERT INTO inserted ${rows}`,
+      "SET time_zone='-08:00'",
+      `INSERT INTO other ${rows}`,
+    ]);
+    const warnings: string[] = [];
+    await copy("zoned", { progress: { addBytes() {}, warn: (text) => warnings.push(text) } }).finally(() =>
+      external.run([`SET GLOBAL time_zone='${String(zone)}'`]),
+    );
+    for (const table of ["loaded", "inserted"])
+      await expectSameResult(
+        `SELECT id, UNIX_TIMESTAMP(ts) at, h FROM zoned.${table} WHERE id < 3 ORDER BY id`,
+      );
+    expect(warnings).toEqual([expect.stringMatching(/^These generated columns .*: zoned\.other \(`h`\)\.$/)]);
+  });
+
   test("splits tables by every supported kind of key and copies each row once", async () => {
     const { log } = await copy("shapes");
     for (const name of Object.keys(SPLIT_TABLES))
