@@ -232,7 +232,7 @@ bench-topologies: $(DEPS) ## Run only the topology and proxy parts of bench-fail
 bench-controller: $(DEPS) ## Measure one controller with many clusters and simulated pods (no sandbox) ## SIZES=10,100,1000 MINUTES=1 (idle time per size) BASELINE=commit
 	@$(TSX) test/bench/controller/main.ts
 
-bench-backup: $(DEPS) ## Measure backup, restore and archiving speed, and the effect on clients (no sandbox) ## GIB=1,3,10 SCALE=data|tables ONLY=replay; with SCALE, BASELINE=commit ROUNDS=2
+bench-backup: $(DEPS) ## Measure backup, restore and archiving speed, and the effect on clients (no sandbox) ## GIB=1,3,10 SCALE=data|tables ONLY=replay|check; with SCALE, BASELINE=commit ROUNDS=2
 	@$(TSX) test/bench/backup/main.ts
 
 bench-differential: $(DEPS) ## Compare the size and speed of differential and full backups (no sandbox) ## ROWS=1000000 ROUNDS=5
