@@ -9,6 +9,7 @@ import { getErrorMessage } from "../../../utils/errorMessage";
 import { LINK_USERNAME } from "../../../api/kinds/reservedNames";
 import { deriveLinkLogin } from "../../../api/mysql/linkAccount";
 import { matchesPasswordHash } from "../../../api/mysql/passwordHash";
+import { getSeriesFeatures } from "../../../api/mysql/series";
 import type { LeadershipEpoch } from "../../topology/member";
 import { assertReplicasCanAcknowledge, canReplicasAcknowledge } from "./acknowledged";
 import {
@@ -190,7 +191,26 @@ async function provision(server: MysqldServer, mayHaveStaleSecret: boolean): Pro
     else if (known !== "made" || item.isInactive)
       await attempt(item.name, () => provisionItem(server, session, { item, useScrypt }));
   }
+  await attempt("root's definer privilege", () => grantDefinerPrivilege(server, session, secrets));
   if (failures.length > 0) throw new Error(failures.join("; "));
+}
+
+/**
+ * Lets the local root account keep the definers of an imported dump (ADR 109). MySQL still rejects the agents'
+ * accounts as definers, because they have SYSTEM_USER. Each primary grants this only on itself, because a replica
+ * of another series does not know the privilege's name.
+ */
+async function grantDefinerPrivilege(
+  server: MysqldServer,
+  session: MysqlSession,
+  { root }: AccountSecrets,
+): Promise<void> {
+  if (root === undefined) return;
+  const { version } = await session.row("SELECT @@version version", QUERY_TIMEOUT_MS);
+  const [privilege = ""] = getSeriesFeatures(String(version)).definerPrivileges;
+  const find = buildMissingPrivilegeQuery(privilege, { username: root.username, host: "localhost" });
+  const rows = await session.query(find, QUERY_TIMEOUT_MS);
+  if (rows.length > 0) await runUnlogged(server, buildGrantMissingPrivilegeSql(privilege, rows));
 }
 
 async function cleanUpForeignAccounts(
