@@ -1,5 +1,6 @@
 /** Converts the definitions and settings in another server's dump (docs/dumps.md). Pure. */
 import { unquoteSqlName } from "../../api/mysql/sqlTokens";
+import { decodeSqlBytes } from "./charsets";
 import { StatementEditor } from "./editor";
 import { createsStoredProgram, type SqlStatement } from "./statements";
 
@@ -44,16 +45,51 @@ function readHost(editor: StatementEditor, user: number): { host: string; lastTo
   };
 }
 
+export interface DefinerClause {
+  /** As user@host. Undefined for CURRENT_USER. */
+  readonly account: string | undefined;
+  readonly firstToken: number;
+  readonly lastToken: number;
+}
+
+/** Reads the account whose user name is the token `firstToken`. */
+export function readAccount(editor: StatementEditor, firstToken: number): DefinerClause {
+  const user = editor.tokens[firstToken];
+  if (user === undefined || editor.word(firstToken) === "CURRENT_USER")
+    return {
+      account: undefined,
+      firstToken,
+      lastToken: firstToken + (editor.word(firstToken + 1) === "(" ? 2 : 0),
+    };
+  const { host, lastToken } = readHost(editor, firstToken);
+  return { account: decodeSqlBytes(`${unquoteSqlName(user)}@${host.toLowerCase()}`), firstToken, lastToken };
+}
+
+export const listDefinerClauses = (editor: StatementEditor): DefinerClause[] =>
+  editor
+    .find(/^DEFINER$/)
+    .filter(
+      (at) =>
+        /^(CREATE|ALTER|REPLACE|UNDEFINED|MERGE|TEMPTABLE)$/.test(editor.word(at - 1)) &&
+        editor.word(at + 1) === "=",
+    )
+    .map((at) => readAccount(editor, at + 2));
+
+export function replaceDefiner(
+  editor: StatementEditor,
+  { firstToken, lastToken }: DefinerClause,
+  definer = "CURRENT_USER",
+): void {
+  const isJoined = /\w/.test(editor.text.charAt(editor.tokens[lastToken]?.end ?? 0));
+  editor.replace(firstToken, lastToken, isJoined ? `${definer} ` : definer);
+}
+
 function convertDefiners(editor: StatementEditor, { keepsDefiner }: ConversionOptions): void {
-  for (const at of editor.find(/^DEFINER$/)) {
-    const user = editor.tokens[at + 2];
-    const isClause = /^(CREATE|REPLACE|UNDEFINED|MERGE|TEMPTABLE)$/.test(editor.word(at - 1));
-    if (!isClause || editor.word(at + 1) !== "=" || !user || editor.word(at + 2) === "CURRENT_USER") continue;
-    const { host, lastToken } = readHost(editor, at + 2);
-    const account = Buffer.from(`${unquoteSqlName(user)}@${host.toLowerCase()}`, "latin1").toString();
-    if (keepsDefiner?.(account, user.kind === "name") === true) continue;
-    const isJoined = /\w/.test(editor.text.charAt(editor.tokens[lastToken]?.end ?? 0));
-    editor.replace(at + 2, lastToken, isJoined ? "CURRENT_USER " : "CURRENT_USER");
+  for (const clause of listDefinerClauses(editor)) {
+    const { account, firstToken } = clause;
+    if (account === undefined || editor.word(firstToken - 3) === "ALTER") continue;
+    if (keepsDefiner?.(account, editor.tokens[firstToken]?.kind === "name") !== true)
+      replaceDefiner(editor, clause);
   }
 }
 

@@ -1,6 +1,6 @@
 /** Replaces tokens in a statement without changing its number of lines. Pure. */
-import { tokeniseSql, type SqlToken } from "../../api/mysql/sqlTokens";
-import { keepOnlyNewlines, type SqlStatement } from "./statements";
+import type { SqlToken } from "../../api/mysql/sqlTokens";
+import { keepOnlyNewlines, tokeniseStatement, type StatementText } from "./statements";
 
 export class StatementEditor {
   readonly text: string;
@@ -9,12 +9,9 @@ export class StatementEditor {
   readonly words: readonly string[];
   private readonly edits: { readonly start: number; readonly end: number; readonly text: string }[] = [];
 
-  constructor({ text, hasEscapes }: Pick<SqlStatement, "text" | "hasEscapes">) {
-    this.text = text;
-    this.tokens = [...tokeniseSql(hasEscapes ? text : text.replaceAll("\\", "?"))].map((token) => ({
-      ...token,
-      text: text.slice(token.start, token.end),
-    }));
+  constructor(statement: StatementText) {
+    this.text = statement.text;
+    this.tokens = [...tokeniseStatement(statement)];
     this.words = this.tokens.map(({ kind, text: word }) =>
       kind === "word" || kind === "symbol" ? word.toUpperCase() : "",
     );

@@ -5,7 +5,12 @@ import { describe, expect, test } from "vitest";
 import { LAYOUT_TOOLS, readLayoutDump } from "../../test/dumps/layouts";
 import { createSeededRandom } from "../../test/kit/random";
 import { splitIntoChunks } from "../../test/kit/streams";
-import { applyImportFilter, selectSqlFromFilter, type ImportFilterOptions } from "./importFilter";
+import {
+  applyImportFilter,
+  followDoubleByteCharset,
+  selectSqlFromFilter,
+  type ImportFilterOptions,
+} from "./importFilter";
 import { MAX_WHOLE_STATEMENT_BYTES } from "./statements";
 
 const filter = (sql: string, options?: ImportFilterOptions): Promise<string> =>
@@ -32,6 +37,8 @@ describe("the import filter", () => {
     ['SET sql_mode="NO_AUTO_CREATE_USER,ANSI_QUOTES,NO_ENGINE_SUBSTITUTION";', 'SET sql_mode="ANSI_QUOTES";'],
     ["SET @@GLOBAL.GTID_PURGED='a:1,\nb:2';\nDO 1;", "\n\nDO 1;"],
     ["mysqldump: [Warning] It's insecure.\n/* a;\nb */ -- it's\nDO 1", "\n\n\nDO 1;"],
+    ["CREATE DATABASE information_schema;USE information_schema;DO 1;USE a;", "USE a;"],
+    ["USE `mysql`;DELETE FROM user;DELETE FROM shop.t;", "DELETE FROM shop.t;"],
     ["USE `mysql`;\nDELETE FROM user;\nUSE `shop`;", "\n\nUSE `shop`;"],
     [
       "DELIMITER $$\nCREATE PROCEDURE p() BEGIN SET sql_mode='ORACLE'; CREATE TABLE t (a INT\n) ENGINE=MEMORY; END$$",
@@ -51,6 +58,7 @@ describe("the import filter", () => {
     "CREATE TABLE t (a INT) AS SELECT a FROM u WHERE engine = 'CSV';",
     "CREATE VIEW v AS SELECT a FROM t WHERE definer = 'a';",
     "CREATE TRIGGER g AFTER INSERT ON t FOR EACH ROW UPDATE u SET sql_mode='ORACLE';",
+    "USE `information_schema`;SELECT 1;",
     "SET sql_log_bin=0, @kept=1;",
   ])("leaves %j unchanged", async (sql) => {
     expect(await filter(sql)).toBe(sql);
@@ -61,6 +69,22 @@ describe("the import filter", () => {
     ["DO 1;\n\n/* DO 2;\nDO 3;", "the comment on line 3 has no closing */"],
   ])("rejects the truncated file %j", async (sql, message) => {
     await expect(filter(sql)).rejects.toThrow(message);
+  });
+
+  test.each([1, 2, 3, 4_096])("reads double-byte characters in chunks of %i bytes", async (size) => {
+    const rows = `INSERT \`\x83\x60\` VALUES ('${"\x95\x5c\\'\xb1\\'".repeat(60)}\x95\x5c');`;
+    const file = Buffer.from(
+      `SET NAMES sjis;SET @s=@@character_set_client;SET character_set_client=utf8;DO '\x82\\'';SET character_set_client=@s;${rows}`,
+      "latin1",
+    );
+    for (const output of [
+      applyImportFilter(splitIntoChunks(file, size)),
+      followDoubleByteCharset(splitIntoChunks(file, size), file),
+    ]) {
+      const sql = (await buffer(output)).toString("latin1");
+      expect(sql.match(/(?<=\\C )\w+/g)).toEqual(["sjis", "utf8mb4", "sjis"]);
+      expect(sql.slice(-rows.length)).toBe(rows);
+    }
   });
 
   test("passes on a huge statement while it is still being read", async () => {

@@ -3,6 +3,8 @@
  * of another server's dump that a cluster rejects. It never changes a statement that writes rows, and every
  * statement stays on its line, so that MySQL's errors refer to the original file.
  */
+import { isReservedDatabase } from "../../api/kinds/reservedNames";
+import { DOUBLE_BYTE_CHARSETS } from "./charsets";
 import { convertStatement, deferGeneratedColumns, type ConversionOptions } from "./conversions";
 import { StatementEditor } from "./editor";
 import {
@@ -20,6 +22,8 @@ export interface ImportFilterOptions extends Pick<ConversionOptions, "isMinimal"
    * `isMinimal`, and wherever they are not quoted as a dump tool quotes them.
    */
   readonly accounts?: ReadonlySet<string>;
+  /** Leaves every definer in place, for a caller that chooses them itself. */
+  readonly keepsDefiners?: boolean;
 }
 
 /** The rows must be replicated, and the cluster assigns its own GTIDs. Matches words joined by spaces. */
@@ -27,6 +31,8 @@ const SERVER_SETTING =
   /^(SET (@ MYSQLDUMP_TEMP_LOG_BIN|(@ @ )?(SESSION (\. )?)?SQL_LOG_BIN|(@ @ )?GLOBAL (\. )?(GTID_PURGED|GTID_SLAVE_POS|INNODB_STATS_AUTO_RECALC)) = [^,;]*|CHANGE (MASTER|REPLICATION SOURCE) TO [^;]*)$/;
 /** Their contents would overwrite the cluster's accounts. Dump tools always quote the name. */
 const SYSTEM_DATABASE = /^[`"](mysql|sys|porpoise)[`"]/;
+/** No account can create these, but phpMyAdmin and HeidiSQL dump them. A script may select one to query it. */
+const VIRTUAL_DATABASE = /^(information|performance)_schema$/i;
 const CONVERTED_VERBS = new Set(["CREATE", "ALTER", "DROP", "SET"]);
 
 class ImportFilter {
@@ -38,11 +44,12 @@ class ImportFilter {
   private deferredAlter: SqlStatement | undefined;
   private readonly conversion: ConversionOptions;
 
-  constructor({ isMinimal = false, accounts }: ImportFilterOptions) {
+  constructor({ isMinimal = false, accounts, keepsDefiners = false }: ImportFilterOptions) {
     const keepsDefiner = (account: string, isInBackticks: boolean): boolean =>
-      accounts !== undefined &&
-      (isMinimal || !isInBackticks) &&
-      (this.createsAccounts || accounts.has(account));
+      keepsDefiners ||
+      (accounts !== undefined &&
+        (isMinimal || !isInBackticks) &&
+        (this.createsAccounts || accounts.has(account)));
     this.conversion = { isMinimal, keepsDefiner, keepsEmptyDefaults: accounts !== undefined };
   }
 
@@ -65,12 +72,17 @@ class ImportFilter {
   }
 
   private isRemoved(statement: SqlStatement): boolean {
-    const { verb, target, text, isComplete } = statement;
-    if (target?.kind === "DATABASE" && verb !== "ALTER" && this.conversion.isMinimal !== true)
-      this.isInSystemDatabase = SYSTEM_DATABASE.test(text.slice(target.start));
-    if (this.isInSystemDatabase) return true;
+    const { verb, target, isComplete } = statement;
+    if (target?.kind === "DATABASE" && verb !== "ALTER")
+      this.isInSystemDatabase = this.opensSystemDatabase(statement);
+    if (this.isInSystemDatabase) return target?.db === undefined || isReservedDatabase(target.db);
     const isSetting = isComplete && (verb === "SET" || verb === "CHANGE");
     return isSetting && SERVER_SETTING.test(new StatementEditor(statement).words.join(" "));
+  }
+
+  private opensSystemDatabase({ verb, target, text }: SqlStatement): boolean {
+    if (VIRTUAL_DATABASE.test(target?.db ?? "")) return verb !== "USE" || this.isInSystemDatabase;
+    return this.conversion.isMinimal !== true && SYSTEM_DATABASE.test(text.slice(target?.start));
   }
 
   private rewrite(statement: SqlStatement): SqlStatement {
@@ -101,6 +113,20 @@ export async function* applyImportFilter(
   options?: ImportFilterOptions,
 ): AsyncGenerator<Buffer> {
   for await (const pieces of filterDump(source, options))
+    yield Buffer.from(pieces.map(formatSqlPiece).join(""), "latin1");
+}
+
+/** Leaves a handwritten file unconverted, but lets the client follow its double-byte character set. */
+export async function* followDoubleByteCharset(
+  source: AsyncIterable<Buffer>,
+  start: Buffer,
+): AsyncGenerator<Buffer> {
+  const names = start
+    .toString("latin1")
+    .toLowerCase()
+    .matchAll(/\bnames\W{1,9}(\w+)/g);
+  if (![...names].some(([, name = ""]) => DOUBLE_BYTE_CHARSETS.has(name))) return yield* source;
+  for await (const pieces of splitSqlStream(source))
     yield Buffer.from(pieces.map(formatSqlPiece).join(""), "latin1");
 }
 

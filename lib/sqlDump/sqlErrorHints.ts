@@ -3,12 +3,15 @@
 export const MISSING_DEFINER_HINT =
   "Create the DEFINER account before it is used, or specify DEFINER=CURRENT_USER.";
 
+export const SOURCE_COMMAND_HINT = "Replace the source command with the contents of the file that it names.";
+
 const REMEDIES: readonly (readonly [pattern: RegExp, remedy: string])[] = [
   [
     /^ERROR (1366|1300|3854) .*\\x/,
     "The file is not in UTF-8: convert it, or start it with SET NAMES and its character set.",
   ],
   [/^ERROR 1064 .*\u00a0/, "The statement contains a non-breaking space: replace it with a normal space."],
+  [/^ERROR 1064 .* near 'source\s/i, SOURCE_COMMAND_HINT],
   [/ALLOW_NONEXISTENT_DEFINER/, MISSING_DEFINER_HINT],
   [/SYSTEM_VARIABLES_ADMIN/, "Set server options in spec.config instead."],
   [

@@ -2,8 +2,20 @@
  * Splits a stream of SQL into statements at the same places as the mysql client. Text is held as latin1, so
  * that each character is one byte of the file, whatever the file's character set.
  */
-import { tokeniseSql, unquoteSqlName } from "../../api/mysql/sqlTokens";
-import { classifyStatement, type StatementTarget } from "../../api/mysql/statementTargets";
+import { tokeniseSql, unquoteSqlName, type SqlToken } from "../../api/mysql/sqlTokens";
+import {
+  classifyStatement,
+  type StatementItem,
+  type StatementTarget,
+} from "../../api/mysql/statementTargets";
+import {
+  buildClientCharsetSwitch,
+  decodeSqlBytes,
+  DEFAULT_CHARSET,
+  DOUBLE_BYTE_CHARSETS,
+  maskDoubleBytes,
+} from "./charsets";
+import { SessionVariable } from "./sessionVariable";
 import { InvalidSqlFileError } from "./sqlText";
 
 export interface SqlStatement {
@@ -17,9 +29,11 @@ export interface SqlStatement {
   readonly delimiter: string;
   /** False under the SQL mode NO_BACKSLASH_ESCAPES. */
   readonly hasEscapes: boolean;
+  /** The client character set that the file has selected. */
+  readonly charset: string;
   /** The first keyword, in upper case. */
   readonly verb: string;
-  /** The first object that the statement defines, changes or selects with USE, and its original offset. */
+  /** The first object that the statement defines, changes or selects with USE, decoded, and its original offset. */
   readonly target?: StatementTarget & { readonly start: number };
 }
 
@@ -27,6 +41,8 @@ export type SqlPiece =
   | SqlStatement
   /** `lines` holds the newlines between statements, and `command` is a DELIMITER command. */
   | { readonly kind: "rest" | "lines" | "command"; readonly text: string }
+  /** Tells the mysql client about a change to or from a double-byte character set. */
+  | { readonly kind: "charset"; readonly text: string }
   /** The start of a one-line comment between statements. */
   | { readonly kind: "comment"; readonly text: string }
   | {
@@ -42,6 +58,7 @@ export const MAX_WHOLE_STATEMENT_BYTES = 4 * 2 ** 20;
 const MAX_CHUNK_BYTES = 2 ** 16;
 /** Enough to recognise any comment, delimiter or command. */
 const LOOKAHEAD_BYTES = 128;
+const MAX_COMMENT_BYTES = 8_192;
 
 const SPACE = /(?:[ \t-\r]|\xef\xbb\xbf)+/y;
 const LINE_COMMENT = /#|--(?![^ \t-\r])/y;
@@ -51,14 +68,24 @@ const BLOCK_COMMENT = /\/\*(?!!)/y;
 const FOREIGN_LINE = /(?:mysqldump|mariadb-dump): |\/\*M?!999999\\-/y;
 const DELIMITER_COMMAND = /delimiter[ \t]{1,64}(['"`]?)([!-~]{1,15}?)\1(?![!-~])/iy;
 
-const buildQuotedPattern = (quote: string, hasEscapes: boolean): string =>
-  hasEscapes && quote !== "`" ? `[^${quote}\\\\]*(?:\\\\[^][^${quote}\\\\]*)*` : `[^${quote}]*`;
-
 /** Each pattern matches as much as possible of a statement, or of the inside of a quoted token. */
-function buildPatterns(delimiter: string, hasEscapes: boolean): Readonly<Record<string, RegExp>> {
+function buildPatterns(
+  delimiter: string,
+  hasEscapes: boolean,
+  charset: string,
+): Readonly<Record<string, RegExp>> {
+  const { lead = "", trail = "" } = DOUBLE_BYTE_CHARSETS.get(charset) ?? {};
+  // A first byte at the end of a chunk stays unread.
+  const pairs = lead === "" ? [] : [`[${lead}](?:[${trail}]|(?=[^${trail}]))`];
+  const buildQuotedPattern = (quote: string): string => {
+    const isEscaped = hasEscapes && quote !== "`";
+    const ordinary = `[^${quote}${lead}${isEscaped ? "\\\\" : ""}]*`;
+    const special = isEscaped ? ["\\\\[^]", ...pairs] : pairs;
+    return special.length === 0 ? ordinary : `${ordinary}(?:(?:${special.join("|")})${ordinary})*`;
+  };
   const first = `\\x${delimiter.charCodeAt(0).toString(16)}`;
-  const plain = `[^'"\`#/\\-${first}]+|(?!${first})(?:-(?=[^-])|/(?=[^*]))`;
-  const quoted = ["'", '"', "`"].map((quote) => [quote, buildQuotedPattern(quote, hasEscapes)] as const);
+  const plain = [`[^'"\`#/\\-${first}${lead}]+|(?!${first})(?:-(?=[^-])|/(?=[^*]))`, ...pairs].join("|");
+  const quoted = ["'", '"', "`"].map((quote) => [quote, buildQuotedPattern(quote)] as const);
   const whole = quoted.map(([quote, inside]) => quote + inside + quote).join("|");
   return Object.fromEntries(
     [["", `(?:${plain}|${whole})*`], ...quoted].map(([key, source]) => [key, new RegExp(source, "y")]),
@@ -79,18 +106,47 @@ function countNewlines(text: string): number {
 
 export const keepOnlyNewlines = (text: string): string => "\n".repeat(countNewlines(text));
 
-function describeStatement(text: string): Pick<SqlStatement, "verb" | "target"> {
-  const tokens = tokeniseSql(text);
+export type StatementText = Pick<SqlStatement, "text" | "hasEscapes" | "charset">;
+
+/** Returns text of the same length in which every backslash and quote means what it means by default. */
+export function maskStatement({ text, hasEscapes, charset }: StatementText): string {
+  const masked = maskDoubleBytes(text, charset);
+  return hasEscapes ? masked : masked.replaceAll("\\", "?");
+}
+
+export function* tokeniseStatement(statement: StatementText): Generator<SqlToken, undefined> {
+  for (const { kind, start, end } of tokeniseSql(maskStatement(statement)))
+    yield { kind, start, end, text: statement.text.slice(start, end) };
+}
+
+export const decodeSqlName = (token: SqlToken, charset: string): string =>
+  unquoteSqlName({ ...token, text: decodeSqlBytes(token.text, charset) });
+
+/** The names of a statement's first object end within this distance from their start. */
+const TARGET_BYTES = 2_048;
+
+export function describeStatement(statement: StatementText): Pick<SqlStatement, "verb" | "target"> {
+  const { text, charset } = statement;
+  const tokens = tokeniseStatement(statement);
   const verb = tokens.next().value?.text.toUpperCase() ?? "";
   if (verb === "USE") {
     const [name, extra] = [tokens.next().value, tokens.next().value];
     if (name === undefined || extra !== undefined) return { verb };
-    return { verb, target: { kind: "DATABASE", db: unquoteSqlName(name), name: "", start: name.start } };
+    return {
+      verb,
+      target: { kind: "DATABASE", db: decodeSqlName(name, charset), name: "", start: name.start },
+    };
   }
-  const classified = classifyStatement(text);
-  const item = "items" in classified ? classified.items[0] : undefined;
-  const target = item?.targets[0];
-  return item && target ? { verb, target: { ...target, start: item.start } } : { verb };
+  const start = listStatementItems(maskStatement(statement))[0]?.start;
+  if (start === undefined) return { verb };
+  const target = listStatementItems(decodeSqlBytes(text.slice(0, start + TARGET_BYTES), charset))[0]
+    ?.targets[0];
+  return target ? { verb, target: { ...target, start } } : { verb };
+}
+
+export function listStatementItems(sql: string): readonly StatementItem[] {
+  const classified = classifyStatement(sql);
+  return "items" in classified ? classified.items : [];
 }
 
 const SQL_MODE_ASSIGNMENT =
@@ -104,7 +160,14 @@ class SqlSplitter {
   private hasEscapes = true;
   /** The values of `hasEscapes` for the SQL modes that the file has saved in user variables. */
   private readonly savedEscapes = new Map<string, boolean>();
-  private patterns = buildPatterns(this.delimiter, this.hasEscapes);
+  private charset = DEFAULT_CHARSET;
+  private readonly clientCharset = new SessionVariable(
+    "character_set_client",
+    "names|charset|char(?:acter)? set",
+  );
+  private patterns = buildPatterns(this.delimiter, this.hasEscapes, this.charset);
+  /** The text so far of a one-line comment between statements. */
+  private comment: string | undefined;
   /** The text that ends the current quoted token or comment. Empty outside of them. */
   private closingDelimiter = "";
   /** The line on which the current statement, or a comment between statements, starts. */
@@ -131,6 +194,7 @@ class SqlSplitter {
       throw new InvalidSqlFileError(
         `the ${this.bufferedText === undefined ? "comment" : "statement"} on line ${this.startLine} has no closing ${this.closingDelimiter}. The file may be truncated`,
       );
+    this.endComment();
     const lacksDelimiter = this.bufferedText !== undefined;
     if (lacksDelimiter) {
       if (this.closingDelimiter === "\n") this.consume("\n", 0, 1);
@@ -145,8 +209,7 @@ class SqlSplitter {
     if (sql.startsWith(this.delimiter, at)) return at + this.delimiter.length;
     this.startLine = this.line;
     if (matchAt(LINE_COMMENT, sql, at) > at || matchAt(FOREIGN_LINE, sql, at) > at) {
-      const [text = ""] = sql.slice(at, at + LOOKAHEAD_BYTES).split("\n", 1);
-      this.pieces.push({ kind: "comment", text });
+      this.comment = "";
       return this.open("\n", sql, at, at + 1);
     }
     if (matchAt(BLOCK_COMMENT, sql, at) > at) return this.open("*/", sql, at, at + 2);
@@ -157,7 +220,7 @@ class SqlSplitter {
       return at;
     }
     this.delimiter = delimiter;
-    this.patterns = buildPatterns(delimiter, this.hasEscapes);
+    this.patterns = buildPatterns(delimiter, this.hasEscapes, this.charset);
     this.pieces.push({ kind: "command", text: command });
     return this.open("\n", sql, at, at + command.length);
   }
@@ -185,14 +248,21 @@ class SqlSplitter {
   }
 
   private open(closer: string, sql: string, start: number, end: number): number {
+    if (closer === "") this.endComment();
     this.closingDelimiter = closer;
     return this.consume(sql, start, end);
+  }
+
+  private endComment(): void {
+    if (this.comment !== undefined) this.pieces.push({ kind: "comment", text: this.comment });
+    this.comment = undefined;
   }
 
   private consume(sql: string, start: number, end: number): number {
     const text = sql.slice(start, end);
     const newlines = countNewlines(text);
     this.line += newlines;
+    if (this.comment !== undefined) this.comment += text.slice(0, MAX_COMMENT_BYTES - this.comment.length);
     if (this.isStreaming) this.pieces.push({ kind: "rest", text });
     else if (this.bufferedText !== undefined) {
       this.bufferedText += text;
@@ -210,12 +280,24 @@ class SqlSplitter {
   }
 
   private emitStatement(): void {
-    const { bufferedText: text = "", startLine: line, delimiter, hasEscapes } = this;
-    const { verb, target } = describeStatement(text);
+    const { bufferedText: text = "", startLine: line, delimiter, hasEscapes, charset } = this;
+    const { verb, target } = describeStatement({ text, hasEscapes, charset });
     const isComplete = !this.isStreaming;
-    this.pieces.push({ kind: "statement", text, isComplete, line, delimiter, hasEscapes, verb, target });
+    this.pieces.push({
+      kind: "statement",
+      text,
+      isComplete,
+      line,
+      delimiter,
+      hasEscapes,
+      charset,
+      verb,
+      target,
+    });
     this.bufferedText = "";
-    if (verb === "SET" && isComplete && /sql_mode/i.test(text)) this.followSqlMode(text);
+    if (verb !== "SET" || !isComplete) return;
+    if (/sql_mode/i.test(text)) this.followSqlMode(text);
+    if (/names|char/i.test(text)) this.followCharset({ text, hasEscapes, charset });
   }
 
   /** The client follows NO_BACKSLASH_ESCAPES, which dump tools set for a program that was created under it. */
@@ -229,7 +311,16 @@ class SqlSplitter {
       else if (restored !== undefined) this.hasEscapes = this.savedEscapes.get(restored) ?? true;
       else this.hasEscapes = !/^(?!REPLACE).*NO_BACKSLASH_ESCAPES/.test(value ?? "");
     }
-    if (this.hasEscapes !== before) this.patterns = buildPatterns(this.delimiter, this.hasEscapes);
+    if (this.hasEscapes !== before)
+      this.patterns = buildPatterns(this.delimiter, this.hasEscapes, this.charset);
+  }
+
+  private followCharset(statement: StatementText): void {
+    this.clientCharset.follow(tokeniseStatement(statement));
+    this.charset = this.clientCharset.value ?? DEFAULT_CHARSET;
+    if (DOUBLE_BYTE_CHARSETS.get(this.charset) === DOUBLE_BYTE_CHARSETS.get(statement.charset)) return;
+    this.patterns = buildPatterns(this.delimiter, this.hasEscapes, this.charset);
+    this.pieces.push({ kind: "charset", text: buildClientCharsetSwitch(this.charset, this.delimiter) });
   }
 }
 
@@ -254,5 +345,5 @@ export function formatSqlPiece(piece: SqlPiece): string {
 export const isRowStatement = ({ verb }: SqlStatement): boolean =>
   verb === "INSERT" || verb === "REPLACE" || verb === "UPDATE" || verb === "DELETE";
 
-export const createsStoredProgram = ({ verb, target }: SqlStatement): boolean =>
+export const createsStoredProgram = ({ verb, target }: Pick<SqlStatement, "verb" | "target">): boolean =>
   verb === "CREATE" && /^(PROCEDURE|FUNCTION|TRIGGER|EVENT)$/.test(target?.kind ?? "");

@@ -5,11 +5,12 @@ import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
 import type { TransferRequest } from "../../cli/plugin/dumps/podClient";
 import { TransferProgress } from "../../cli/plugin/dumps/progress";
+import { parseMysqlClientError } from "../../lib/sqlDump/client";
 import { resolveMysqlClientCommands } from "../kit/dumps/clients";
 
 export const buildLocalTransfer = (
   file: string,
-  database: string,
+  database: string | undefined,
   loginFlags: readonly string[],
 ): TransferRequest => ({
   file,
@@ -25,13 +26,14 @@ export const buildLocalTransfer = (
       ...loginFlags,
       ...args,
     ]);
+    child.stdin.on("error", () => undefined);
     const ended = Promise.all([once(child, "exit"), text(child.stderr)]);
     // Node.js discards the unread output of a process that has exited.
     const output = child.stdout.pipe(new PassThrough());
     async function* readOutput(): AsyncGenerator<Buffer> {
       yield* output as AsyncIterable<Buffer>;
       const [[code], errors] = await ended;
-      if (code !== 0) throw new Error(errors);
+      if (code !== 0) throw parseMysqlClientError(errors, code);
     }
     return {
       send: (data) => new Promise((resolve) => child.stdin.write(data, (error) => resolve(!error))),

@@ -19,7 +19,11 @@ import type { BackupObjectStore } from "../store/store";
 import type { MysqlClientConfig } from "./client";
 import { DATABASE_SIZES_QUERY, filterUserDatabases } from "./databases";
 import { findMissingDefiners } from "./definers";
-import { applyImportFilter, selectSqlFromFilter } from "../../lib/sqlDump/importFilter";
+import {
+  applyImportFilter,
+  followDoubleByteCharset,
+  selectSqlFromFilter,
+} from "../../lib/sqlDump/importFilter";
 import { StatementRejectedError } from "../../lib/sqlDump/client";
 import { loadSqlStream } from "./load";
 import { createDatadirFromSql } from "./createDatadir";
@@ -175,7 +179,9 @@ async function loadFile(
   try {
     await loadSqlStream(
       server,
-      filter ? applyImportFilter(stream, { ...filter, accounts: existingAccounts }) : stream,
+      filter
+        ? applyImportFilter(stream, { ...filter, accounts: existingAccounts })
+        : followDoubleByteCharset(stream, firstBytes),
       database,
     );
   } catch (error) {

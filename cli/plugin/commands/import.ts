@@ -1,4 +1,5 @@
 import { formatCount } from "../../../utils/formatCount";
+import { confirmByTypingName, isInteractiveTerminal, YES_FLAG } from "../actions/confirm";
 import { formatBytes, TransferProgress } from "../dumps/progress";
 import { defineCommand } from "../framework/command";
 import type { FlagDefinitions } from "../framework/flags";
@@ -11,6 +12,11 @@ const FLAGS = {
     help: "Load the dump into this database, whichever one it names. With --account=root, the database is created if necessary.",
   },
   ...ACCOUNT_FLAG,
+  "dry-run": {
+    type: "boolean",
+    help: "Check the dump and print what it would replace, without changing anything.",
+  },
+  ...YES_FLAG,
 } as const satisfies FlagDefinitions;
 
 export const importCommand = defineCommand({
@@ -19,12 +25,15 @@ export const importCommand = defineCommand({
   args: [{ name: "CLUSTER" }, { name: "FILE" }],
   flags: FLAGS,
   description: [
-    "Loads a plain or compressed dump from mysqldump, mariadb-dump, phpMyAdmin, Workbench, Navicat, HeidiSQL or DBeaver. Definers, storage engines and other settings of the original server are converted, and row data is never changed. Most dumps replace existing tables of the same name.",
-    "The dump goes into the application's database, unless it names databases that the account can use. The account root can use and create any database.",
+    "Loads a plain or compressed dump from mysqldump, mariadb-dump, phpMyAdmin, Workbench, Navicat, HeidiSQL or DBeaver. Storage engines and other settings of the original server are converted, and row data is never changed. Most dumps replace existing tables of the same name.",
+    "The dump goes into the application's database, unless it names databases that the account can use. The account root can use and create any database, and keeps the definers that exist.",
+    "In a terminal, the command asks before a dump of another database replaces the application's tables, and before a statement uses a database outside the import. Scripts get a warning instead.",
   ],
   examples: `
 # Load a dump into the application's database in the cluster shop
 kubectl porpoise import shop shop.sql.gz
+# List the tables that a dump would replace
+kubectl porpoise import shop shop.sql.gz --dry-run
 # Load a dump of several databases
 kubectl porpoise import shop all.sql --account=root`,
   async run(call) {
@@ -35,12 +44,14 @@ kubectl porpoise import shop all.sql --account=root`,
     const { connectToPrimary } = await import("../dumps/podClient");
     await assertRegularFile(file);
     const progress = new TransferProgress(call.host);
+    const { database, "dry-run": isDryRun } = call.flags;
+    const confirm = isInteractiveTerminal(call.host) ? () => confirmByTypingName(call, cluster) : undefined;
     const result = await runUntilStopped(call.host.signal, async (signal) => {
       const startClient = await connectToPrimary(call, signal);
-      return importDump({ file, database: call.flags.database, startClient, progress, signal });
+      return importDump({ file, database, isDryRun, confirm, startClient, progress, signal });
     }).finally(() => progress.clear());
     call.output.show({ file, ...result }, () => [
-      `Imported ${file} into ${result.databases.join(", ")} on ${cluster}: ${formatCount(result.statements, "statement")}, ${formatBytes(result.bytes)}`,
+      `${isDryRun ? "Would import" : "Imported"} ${file} into ${result.databases.join(", ")} on ${cluster}: ${formatCount(result.statements, "statement")}, ${formatBytes(result.bytes)}`,
     ]);
   },
 });

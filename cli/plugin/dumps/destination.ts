@@ -1,10 +1,8 @@
-/** Decides which database receives a dump, and redirects the dump's statements there. Pure. */
-import { quoteIdentifier } from "../../../api/mysql/quote";
+/** Decides which database receives a dump, and translates the dump's names into the server's. Pure. */
 import { isReservedDatabase } from "../../../api/kinds/reservedNames";
-import { tokeniseSql, unquoteSqlName } from "../../../api/mysql/sqlTokens";
-import { StatementEditor } from "../../../lib/sqlDump/editor";
-import { isRowStatement, type SqlStatement } from "../../../lib/sqlDump/statements";
 import { createUsageError } from "../framework/errors";
+import { toNameKey, type DumpEffects, type DumpName, type DumpObject } from "./effects";
+import type { DestinationFacts, ServerFacts } from "./server";
 
 export interface DestinationRequest {
   readonly dumpDatabases: readonly string[];
@@ -46,39 +44,71 @@ export function selectDestination({
   return first === undefined || first === database ? { database } : { database, replacedDatabase: first };
 }
 
-export interface DatabaseRename {
-  /** The names as bytes, like the text of a statement. */
-  readonly from: string;
-  readonly to: string;
-  /** Tells `from`.`table` from the column of a table that has the database's name. */
-  readonly objects: ReadonlySet<string>;
+export class ImportNames {
+  readonly destination: ImportDestination;
+  readonly isRedirected: boolean;
+  /** The databases that the dump is loaded into. */
+  readonly databases: readonly string[];
+  private readonly ignoresCase: boolean;
+
+  /** @throws CliError if the dump's databases have no place in the cluster */
+  constructor(effects: DumpEffects, server: ServerFacts, requestedDatabase: string | undefined) {
+    this.ignoresCase = server.options["lower_case_table_names"] !== undefined;
+    const named = [...new Set([...effects.namedDatabases].map((name) => this.fold(name)))];
+    // A dump without USE belongs in the default database, even if some of its statements name the original one.
+    const header =
+      effects.currentDatabase === undefined && effects.unqualifiedLine !== undefined
+        ? effects.headerDatabase
+        : undefined;
+    const source =
+      header !== undefined && named.every((name) => name === this.fold(header))
+        ? this.fold(header)
+        : undefined;
+    const { database, replacedDatabase = source } = selectDestination({
+      dumpDatabases: source === undefined ? named : [],
+      requestedDatabase: requestedDatabase && this.fold(requestedDatabase),
+      applicationDatabase: server.applicationDatabase,
+      accessibleDatabases: [...server.databases.keys()],
+    });
+    this.isRedirected = replacedDatabase !== undefined && replacedDatabase !== database;
+    this.destination = this.isRedirected ? { database, replacedDatabase } : { database };
+    const usesDefault = named.length === 0 || effects.unqualifiedLine !== undefined;
+    this.databases = [
+      ...new Set([...(usesDefault ? [undefined] : []), ...named].map((db) => this.resolve(db))),
+    ];
+  }
+
+  private fold(name: string): string {
+    return this.ignoresCase ? name.toLowerCase() : name;
+  }
+
+  isRenamed(db: string): boolean {
+    return this.fold(db) === this.destination.replacedDatabase;
+  }
+
+  isDestination(db: string): boolean {
+    return this.resolve(db) === this.destination.database;
+  }
+
+  resolve(db: string | undefined): string {
+    return db === undefined || this.isRenamed(db) ? (this.destination.database ?? "") : this.fold(db);
+  }
+
+  toKey({ db, name }: DumpName): string {
+    return toNameKey(this.resolve(db), this.fold(name));
+  }
+
+  format({ db, name }: DumpName): string {
+    return `${this.resolve(db)}.${name}`;
+  }
 }
 
-/** Returns the statement's text, or undefined if it creates, alters, drops or selects the database. */
-export function renameDatabase(statement: SqlStatement, rename: DatabaseRename): string | undefined {
-  const { from, to } = rename;
-  const { text, target } = statement;
-  if (isRowStatement(statement) || !statement.isComplete) {
-    if (target?.db !== from) return text;
-    const length = tokeniseSql(text.slice(target.start)).next().value?.end ?? 0;
-    return text.slice(0, target.start) + quoteIdentifier(to) + text.slice(target.start + length);
-  }
-  const editor = new StatementEditor(statement);
-  if (target?.kind === "DATABASE" && target.db === from) {
-    if (!editor.words.includes(";")) return undefined;
-    throw createUsageError(
-      `line ${statement.line} must not combine a statement about the database with others`,
-    );
-  }
-  return renameQualifiers(editor, rename);
-}
+export const formatObject = (names: ImportNames, object: DumpObject): string =>
+  `${object.kind.toLowerCase()} ${names.format(object)}`;
 
-function renameQualifiers(editor: StatementEditor, { from, to, objects }: DatabaseRename): string {
-  for (const dot of editor.find(/^\.$/)) {
-    const [database, object] = [editor.tokens[dot - 1], editor.tokens[dot + 1]];
-    if (!database || !object || editor.word(dot - 2) === "." || unquoteSqlName(database) !== from) continue;
-    if (objects.has(unquoteSqlName(object)) || editor.word(dot + 2) === ".")
-      editor.replace(dot - 1, dot - 1, quoteIdentifier(to));
-  }
-  return editor.toString();
+/** Everything on which the decisions of an import are based. */
+export interface ImportContext extends DestinationFacts {
+  readonly effects: DumpEffects;
+  readonly server: ServerFacts;
+  readonly names: ImportNames;
 }

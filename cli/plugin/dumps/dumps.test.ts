@@ -9,9 +9,9 @@ import { afterAll, describe, expect, test } from "vitest";
 import { filterDump } from "../../../lib/sqlDump/importFilter";
 import type { SqlPiece } from "../../../lib/sqlDump/statements";
 import { CliTestHarness } from "../../../test/kit/plugin/cliHarness";
+import { formatAnnotation, parseAnnotation } from "./annotations";
 import { selectDestination } from "./destination";
 import { readDumpFile } from "./file";
-import { ImportScript } from "./script";
 import { DumpSurvey } from "./survey";
 
 const directory = mkdtempSync(join(tmpdir(), "porpoise-dumps-"));
@@ -58,23 +58,30 @@ describe("the destination of a dump", () => {
   });
 });
 
-test("renaming a database changes qualifiers, but not values, columns or lines", async () => {
-  const { pieces, survey } = await read(
-    [
-      "DROP DATABASE old; CREATE DATABASE\nold; USE old;",
-      "INSERT INTO `old`.old VALUES ('old.old\r\n');",
-      "ALTER VIEW old.v AS SELECT old.old.id, old.id, 'old.old' FROM old.old;",
-    ].join("\n"),
-  );
-  const script = new ImportScript({ from: "old", to: "app", objects: survey.objects });
-  expect(
-    pieces
-      .slice(0, -1)
-      .map((piece) => script.format(piece))
-      .join(""),
-  ).toBe(
-    "\n\nINSERT INTO `app`.old VALUES ('old.old\r\n');\nALTER VIEW `app`.v AS SELECT `app`.old.id, old.id, 'old.old' FROM `app`.old;",
-  );
+test.each([
+  ["source rows.sql\nDO 1;", "reads another file"],
+  ["\\. rows.sql", "reads another file"],
+  ["tee out.log", "has a command of the mysql client"],
+  ["SHOW TABLES\\G", "has a command of the mysql client"],
+  ["USE shop\nDROP TABLE t;", "has a USE statement"],
+  ["CREATE PROCEDURE p() BEGIN DO 1; END;", "is part of a stored program"],
+  ["SET GLOBAL max_connections=9", "sets a server option"],
+  ["LOAD DATA LOCAL INFILE 'a' INTO TABLE t", "loads a data file"],
+  ["CREATE SEQUENCE s", "uses a sequence"],
+  ["id,name", "does not start a MySQL statement"],
+])("the first pass refuses %j", async (sql, reason) => {
+  await expect(read(`DO 1;\n${sql}`)).rejects.toThrow(`line 2 ${reason}`);
+});
+
+test("an annotation keeps any name on one line", async () => {
+  const database = `größe\n"; DROP TABLE t; ${"東".repeat(40)}`;
+  const { survey } = await read(Buffer.from(formatAnnotation({ database }), "latin1").toString());
+  expect([survey.effects.headerDatabase, survey.statements]).toEqual([database, 0]);
+  expect(["null", "{", '{"definer":1}'].map((json) => parseAnnotation(`-- porpoise: ${json}`))).toEqual([
+    {},
+    {},
+    {},
+  ]);
 });
 
 test.each([

@@ -9,14 +9,30 @@ import { buffer } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { createGzip } from "node:zlib";
 import { getErrorMessage } from "../../../utils/errorMessage";
+import { groupByKey } from "../../../utils/groupBy";
+import { getDataOption, parseDataOptions, SHOW_DATA_OPTIONS } from "../../../api/mysql/dataOptions";
+import { quoteString } from "../../../api/mysql/quote";
+import { listDefinerClauses, replaceDefiner } from "../../../lib/sqlDump/conversions";
+import { StatementEditor } from "../../../lib/sqlDump/editor";
 import { filterDump } from "../../../lib/sqlDump/importFilter";
 import { dumpTableRows, ROW_CLIENT_FLAGS, ROW_SESSION_SQL, type RowClient } from "../../../lib/sqlDump/rows";
 import { fillDumpSkeleton } from "../../../lib/sqlDump/skeleton";
-import { formatSqlPiece } from "../../../lib/sqlDump/statements";
+import { formatSqlPiece, type SqlStatement } from "../../../lib/sqlDump/statements";
 import { readTableDefinition } from "../../../lib/sqlDump/table";
 import { CliError, createUsageError, toCliError } from "../framework/errors";
-import { type TransferRequest, QUERY_CLIENT_FLAGS, QueryClient, type PodClient } from "./podClient";
+import { formatAnnotation } from "./annotations";
+import { setsDefiner } from "./effects";
+import { recordColumnChecksums } from "./generatedValues";
+import {
+  type TransferRequest,
+  QUERY_CLIENT_FLAGS,
+  QueryClient,
+  type PodClient,
+  type PodClientStarter,
+} from "./podClient";
 import { formatBytes } from "./progress";
+import { queryPairs } from "./server";
+import { RECORDED_OPTIONS } from "./settings";
 
 export interface ExportResult {
   readonly database: string;
@@ -34,7 +50,7 @@ const SESSION_SQL =
   "SET SESSION net_write_timeout=600, max_execution_time=0, sql_select_limit=18446744073709551615, transaction_isolation='REPEATABLE-READ'";
 /** If the user's machine disappears, its snapshot blocks changes to the tables until this much time has passed. */
 const SNAPSHOT_IDLE_SECONDS = 1_800;
-const HEADER = "-- MySQL dump written by kubectl porpoise export\n\n";
+const HEADER = "-- MySQL dump written by kubectl porpoise export\n";
 const TRAILER = "\n-- Dump completed\n";
 
 /** @throws CliError if the dump cannot be written to that path */
@@ -75,8 +91,8 @@ async function* streamDump(
   { database: requested, startClient, progress }: TransferRequest,
   result: { -readonly [Key in keyof ExportResult]: ExportResult[Key] },
 ): AsyncGenerator<Buffer> {
-  const definitions = new QueryClient(await startClient("mysql", [...QUERY_CLIENT_FLAGS, "--binary-mode"]));
-  const [session] = await definitions.query(`${SESSION_SQL}, wait_timeout=31536000; SELECT DATABASE() own`);
+  const definitions = openDefinitionSession(startClient);
+  const [session] = await definitions.query("SELECT DATABASE() own");
   const database = requested ?? session?.["own"] ?? undefined;
   if (database === undefined)
     throw createUsageError("root has no default database; choose one with --database");
@@ -86,20 +102,63 @@ async function* streamDump(
   const rowClient = await startClient("mysql", ROW_CLIENT_FLAGS);
   const rows = await openSnapshot(rowClient);
   const skeleton = await readSkeleton(await startClient("mysqldump", [...SKELETON_FLAGS, "--", database]));
+  const header = await readHeader(definitions, database);
+  const storedColumns = groupByKey(
+    await queryPairs(
+      definitions,
+      `SELECT table_name a, column_name b FROM information_schema.columns WHERE table_schema = ${quoteString(database)} AND extra LIKE '%STORED GENERATED%' ORDER BY ordinal_position`,
+    ),
+    ([name]) => name,
+  );
   let table = "";
-  const dump = fillDumpSkeleton(Readable.from([skeleton]), {
+  const dump = fillDumpSkeleton(Readable.from([header, skeleton]), {
     table(_, name) {
       [table, result.tables] = [`, table ${name}`, result.tables + 1];
       return readTableDefinition((sql) => definitions.query(sql), database, name);
     },
-    rows: (_, name, dumped) => dumpTableRows(rows, database, name, dumped),
+    async *rows(_, name, dumped) {
+      yield* dumpTableRows(rows, database, name, dumped);
+      const stored = storedColumns.get(name)?.map(([, column]) => column);
+      if (stored) yield await recordColumnChecksums(rows, database, name, stored);
+    },
   });
   for await (const chunk of dump) {
     result.bytes += chunk.length;
     progress.show(`Exporting ${database}`, formatBytes(result.bytes) + table);
     yield chunk;
   }
-  for (const client of [rowClient, definitions.client]) client.end();
+  for (const client of [rowClient, definitions]) client.end();
+}
+
+/** The mysql client exits after an error, so the next query starts another one. */
+function openDefinitionSession(
+  startClient: PodClientStarter,
+): Pick<QueryClient, "query"> & Pick<PodClient, "end"> {
+  let session: QueryClient | undefined;
+  return {
+    async query(sql) {
+      const setup = session ? "" : `${SESSION_SQL}, wait_timeout=31536000, sql_mode=''; `;
+      session ??= new QueryClient(await startClient("mysql", [...QUERY_CLIENT_FLAGS, "--binary-mode"]));
+      return session.query(setup + sql).catch((error: unknown) => {
+        session = undefined;
+        throw error;
+      });
+    },
+    end: () => session?.client.end(),
+  };
+}
+
+async function readHeader(session: Pick<QueryClient, "query">, name: string): Promise<Buffer> {
+  const [[database, collation] = []] = await queryPairs(
+    session,
+    `SELECT schema_name a, default_collation_name b FROM information_schema.schemata WHERE schema_name = ${quoteString(name)}`,
+  );
+  const options = parseDataOptions(await session.query(SHOW_DATA_OPTIONS));
+  const annotations = [
+    { database, collation },
+    ...RECORDED_OPTIONS.map((option) => ({ option, value: getDataOption(options, option) })),
+  ];
+  return Buffer.from(`${HEADER}${annotations.map(formatAnnotation).join("")}\n`, "latin1");
 }
 
 async function openSnapshot(client: PodClient): Promise<RowClient> {
@@ -118,7 +177,6 @@ async function openSnapshot(client: PodClient): Promise<RowClient> {
   return rows;
 }
 
-/** Removes the definers and the database's name, so that any account can load the dump into any database. */
 async function readSkeleton(client: PodClient): Promise<Buffer> {
   client.end();
   const dumped = await buffer(client.output).catch((error: unknown) => {
@@ -128,13 +186,24 @@ async function readSkeleton(client: PodClient): Promise<Buffer> {
   });
   if (!/\n-- Dump completed.*\n$/.test(dumped.toString("latin1", Math.max(0, dumped.length - 100))))
     throw new Error("the output of mysqldump is incomplete");
-  let sql = HEADER;
-  for await (const pieces of filterDump(Readable.from([dumped]), { isMinimal: true }))
+  let sql = "";
+  for await (const pieces of filterDump(Readable.from([dumped]), { isMinimal: true, keepsDefiners: true }))
     for (const piece of pieces) {
       if (piece.kind === "statement" && !piece.isComplete)
         throw new Error("a definition is too long to export");
-      if (piece.kind === "command" || (piece.kind === "statement" && piece.target?.kind !== "DATABASE"))
-        sql += `${formatSqlPiece(piece)}\n`;
+      if (piece.kind === "command") sql += `${piece.text}\n`;
+      if (piece.kind === "statement") sql += formatPortableStatement(piece);
     }
   return Buffer.from(sql + TRAILER, "latin1");
+}
+
+/** Moves definers and changes of collation into comments, so that any account can load the dump into any database. */
+function formatPortableStatement(statement: SqlStatement): string {
+  const editor = new StatementEditor(statement);
+  if (statement.target?.kind === "DATABASE")
+    return statement.verb === "ALTER" ? formatAnnotation({ collation: editor.tokens.at(-1)?.text }) : "";
+  const [clause] = setsDefiner(statement) ? listDefinerClauses(editor) : [];
+  if (clause) replaceDefiner(editor, clause);
+  const comment = clause ? formatAnnotation({ definer: clause.account }) : "";
+  return `${comment}${formatSqlPiece({ ...statement, text: editor.toString() })}\n`;
 }

@@ -91,6 +91,8 @@ const ESCAPES: Readonly<Record<string, string>> = { n: "\n", t: "\t", "0": "\0" 
 /** Reads the output of a mysql client that was started with QUERY_CLIENT_FLAGS. */
 export class QueryClient {
   readonly lines: AsyncGenerator<Buffer>;
+  /** The number of lines that the queries so far have taken. */
+  sentLines = 0;
 
   constructor(readonly client: PodClient) {
     this.lines = splitByteLines(client.output);
@@ -98,6 +100,7 @@ export class QueryClient {
 
   /** Sends the SQL and a marker, without adding a line other than the one that ends them. */
   async query(sql: string): Promise<ResultRow[]> {
+    this.sentLines += sql.split("\n").length;
     await this.client.send(`${sql}; SELECT '' AS '${END_OF_RESULT}';\n`);
     const table: string[][] = [];
     for (let line = await this.readLine(); line !== END_OF_RESULT; line = await this.readLine())

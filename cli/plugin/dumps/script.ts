@@ -1,14 +1,25 @@
 /** Builds what the mysql client receives during an import. Every statement stays on its line. Pure. */
 import { quoteIdentifier } from "../../../api/mysql/quote";
+import { splitAccountName } from "../../../api/mysql/accountName";
+import { encodeSqlBytes } from "../../../lib/sqlDump/charsets";
+import { listDefinerClauses, replaceDefiner } from "../../../lib/sqlDump/conversions";
+import { StatementEditor } from "../../../lib/sqlDump/editor";
+import { SessionVariable } from "../../../lib/sqlDump/sessionVariable";
 import {
   createsStoredProgram,
   formatSqlPiece,
   isRowStatement,
   keepOnlyNewlines,
+  tokeniseStatement,
   type SqlPiece,
   type SqlStatement,
 } from "../../../lib/sqlDump/statements";
-import { renameDatabase, type DatabaseRename } from "./destination";
+import { parseAnnotation, type DumpAnnotation } from "./annotations";
+import { splitCompoundStatement } from "./compound";
+import { keepsDefiner } from "./definers";
+import type { ImportContext } from "./destination";
+import { setsDefiner } from "./effects";
+import { renameReferences } from "./references";
 
 /** The client prints this, followed by a line number, once it has run everything before that line. */
 export const LINE_MARKER = "porpoise: reached line ";
@@ -23,13 +34,10 @@ const REMOVED_MODES =
  * Returns one line that sets up the session. Navicat and DBeaver leave out the settings with which other tools
  * preserve zero dates and IDs of zero, and load tables in any order.
  */
-export function buildSessionSetup(database: string | undefined, exists: boolean, serverMode: string): string {
+export function buildSessionSetup(serverMode: string): string {
   const modes = serverMode.split(",").filter((mode) => mode !== "" && !REMOVED_MODES.test(mode));
   const mode = [...modes, "NO_AUTO_VALUE_ON_ZERO"].join(",");
-  const settings = `SET @porpoise_server_mode=@@sql_mode, sql_mode='${mode}', foreign_key_checks=0, autocommit=1; SET @porpoise_import_mode=@@sql_mode`;
-  if (database === undefined) return settings;
-  const name = quoteIdentifier(database);
-  return `${exists ? "" : `CREATE DATABASE ${name}; `}USE ${name}; ${settings}`;
+  return `SET sql_mode='${mode}', foreign_key_checks=0, wait_timeout=DEFAULT; SET @porpoise_import_mode=@@sql_mode`;
 }
 
 /** A stored program records the SQL mode. Unless the dump has set one, that must be the server's. */
@@ -37,36 +45,105 @@ const BEFORE_PROGRAM =
   "SET @porpoise_mode=@@sql_mode, sql_mode=IF(@@sql_mode=@porpoise_import_mode, @porpoise_server_mode, @@sql_mode) ";
 const AFTER_PROGRAM = "SET sql_mode=@porpoise_mode ";
 
+/** These statements rely on cascades, which MySQL performs only while it checks foreign keys. */
+const CASCADING_VERBS = /^(UPDATE|DELETE|WITH|CALL|EXECUTE)$/;
+const LOADING_VERBS = /^(INSERT|REPLACE|CREATE|ALTER|DROP|TRUNCATE|RENAME)$/;
+
 export class ImportScript {
   /** The size of the statements so far, as DumpSurvey counts it. */
   bytes = 0;
   private lastMarkerBytes = 0;
+  /** The annotations since the last statement. */
+  private annotation: DumpAnnotation = {};
+  private readonly dumpChecks = new SessionVariable("foreign_key_checks");
+  /** The session's foreign_key_checks, unless the dump was the last to set it. */
+  private checksForeignKeys: boolean | undefined = false;
 
-  constructor(private readonly rename: DatabaseRename | undefined) {}
+  constructor(private readonly context: ImportContext) {}
 
   format(piece: SqlPiece): string {
     if (piece.kind === "end")
       return `\nCOMMIT ${piece.delimiter} SELECT '${END_MARKER}' ${piece.delimiter}\n`;
+    if (piece.kind === "comment") this.annotation = { ...this.annotation, ...parseAnnotation(piece.text) };
     if (piece.kind === "statement" || piece.kind === "rest") this.bytes += piece.text.length;
     return piece.kind === "statement" ? this.formatStatement(piece) : formatSqlPiece(piece);
   }
 
   private formatStatement(statement: SqlStatement): string {
-    const { delimiter, line, verb } = statement;
-    const renamed = this.rename ? renameDatabase(statement, this.rename) : statement.text;
-    if (renamed === undefined) return keepOnlyNewlines(statement.text);
-    const isProgram = createsStoredProgram(statement) && statement.isComplete;
-    // In a stored program, CRLF is a line ending. Elsewhere it may be part of a value.
-    const sql = formatSqlPiece({
-      ...statement,
-      text: isProgram ? renamed.replaceAll("\r\n", "\n") : renamed,
-    });
-    if (isProgram) return BEFORE_PROGRAM + delimiter + sql + AFTER_PROGRAM + delimiter;
+    const { delimiter, isComplete } = statement;
+    const parts = splitCompoundStatement(statement);
+    const isProgram = isComplete && parts.some(createsStoredProgram);
+    const before = [this.switchCollation(), isProgram ? BEFORE_PROGRAM : this.markLine(statement)];
+    const text = parts.map((part) => this.switchForeignKeyChecks(part) + this.convert(part)).join(";");
+    this.annotation = {};
+    const prefix = before.map((sql) => (sql === undefined ? "" : sql + delimiter)).join("");
+    return prefix + formatSqlPiece({ ...statement, text }) + (isProgram ? AFTER_PROGRAM + delimiter : "");
+  }
+
+  private markLine(statement: SqlStatement): string | undefined {
     const isMarked = isRowStatement(statement)
       ? this.bytes - this.lastMarkerBytes >= MARKER_INTERVAL_BYTES
-      : verb === "CREATE";
-    if (!isMarked) return sql;
+      : statement.verb === "CREATE";
+    if (!isMarked) return undefined;
     this.lastMarkerBytes = this.bytes;
-    return `SELECT '${LINE_MARKER}${line}' ${delimiter}${sql}`;
+    return `SELECT '${LINE_MARKER}${statement.line}' `;
+  }
+
+  private switchCollation(): string | undefined {
+    const { database, collation = "" } = this.annotation;
+    return database === undefined && this.context.server.collations.has(collation)
+      ? `ALTER DATABASE COLLATE ${quoteIdentifier(collation)} `
+      : undefined;
+  }
+
+  private switchForeignKeyChecks(statement: SqlStatement): string {
+    const { verb } = statement;
+    if (verb === "SET" && this.dumpChecks.follow(tokeniseStatement(statement)))
+      this.checksForeignKeys = undefined;
+    const cascades = CASCADING_VERBS.test(verb);
+    if (
+      this.dumpChecks.value !== undefined ||
+      cascades === this.checksForeignKeys ||
+      !(cascades || LOADING_VERBS.test(verb))
+    )
+      return "";
+    this.checksForeignKeys = cascades;
+    return `SET foreign_key_checks=${Number(cascades)}; `;
+  }
+
+  private convert(statement: SqlStatement): string {
+    const { names } = this.context;
+    if (statement.target?.kind === "DATABASE") return this.convertDatabaseStatement(statement);
+    const text = setsDefiner(statement) ? this.convertDefinition(statement) : statement.text;
+    return names.isRedirected
+      ? renameReferences({ ...statement, text }, (db) => names.isRenamed(db), names.resolve(undefined))
+      : text;
+  }
+
+  /** The destination exists before the dump starts, and a dump of another database must not drop it. */
+  private convertDatabaseStatement(statement: SqlStatement): string {
+    const { names } = this.context;
+    const { verb, target, text } = statement;
+    if (target?.db === undefined || !names.isDestination(target.db)) return text;
+    if (names.isRedirected && (verb === "CREATE" || verb === "DROP")) return `DO 0 ${keepOnlyNewlines(text)}`;
+    const editor = new StatementEditor(statement);
+    const at = editor.tokens.findIndex(({ start }) => start === target.start);
+    if (names.isRedirected) editor.replace(at, at, encodeSqlBytes(quoteIdentifier(names.resolve(undefined))));
+    else if (verb === "CREATE" && at === 2) editor.replace(1, 1, "DATABASE IF NOT EXISTS");
+    return editor.toString();
+  }
+
+  private convertDefinition(statement: SqlStatement): string {
+    const editor = new StatementEditor(statement);
+    const recorded = this.annotation.definer;
+    for (const [at, clause] of listDefinerClauses(editor).entries()) {
+      if (at === 0 && clause.account === undefined && keepsDefiner(this.context, recorded)) {
+        const { user, host } = splitAccountName(recorded);
+        replaceDefiner(editor, clause, encodeSqlBytes(`${quoteIdentifier(user)}@${quoteIdentifier(host)}`));
+      } else if (clause.account !== undefined && !keepsDefiner(this.context, clause.account))
+        replaceDefiner(editor, clause);
+    }
+    // In a stored program, CRLF is a line ending. Elsewhere it may be part of a value.
+    return createsStoredProgram(statement) ? editor.toString().replaceAll("\r\n", "\n") : editor.toString();
   }
 }

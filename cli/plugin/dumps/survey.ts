@@ -1,19 +1,16 @@
 /** Summarises what the statements of a dump do, before an import and after one that failed. Pure. */
-import { isReservedDatabase } from "../../../api/kinds/reservedNames";
 import { formatCount } from "../../../utils/formatCount";
 import { isRowStatement, type SqlPiece, type SqlStatement } from "../../../lib/sqlDump/statements";
-
-/** Statements hold each byte of a name as one character. */
-export const decodeName = (bytes: string): string => Buffer.from(bytes, "latin1").toString();
+import { InvalidSqlFileError } from "../../../lib/sqlDump/sqlText";
+import { splitCompoundStatement } from "./compound";
+import { DumpEffects } from "./effects";
+import { findUnloadableReason } from "./unloadable";
 
 const COMMITTING_VERBS = /^(COMMIT|CREATE|ALTER|DROP|TRUNCATE|RENAME|LOCK|UNLOCK|START|BEGIN)$/;
 const MAX_LISTED_TABLES = 8;
 
 export class DumpSurvey {
-  /** The databases that the dump names, other than MySQL's own. */
-  readonly databases = new Set<string>();
-  /** The names of the tables, views and stored programs that the dump defines or changes, as bytes. */
-  readonly objects = new Set<string>();
+  readonly effects = new DumpEffects();
   statements = 0;
   bytes = 0;
   longestStatement = { bytes: 0, line: 0 };
@@ -28,6 +25,7 @@ export class DumpSurvey {
   private isInTransaction = false;
   private isAutocommitOff = false;
 
+  /** @throws InvalidSqlFileError for a statement that no cluster accepts */
   add(piece: SqlPiece): void {
     if (piece.kind === "comment") return this.addComment(piece.text);
     if (piece.kind === "end" && this.ending === "suspect" && (piece.lacksDelimiter || this.isOwnExport))
@@ -41,6 +39,7 @@ export class DumpSurvey {
   }
 
   private addComment(text: string): void {
+    this.effects.addComment(text);
     if (/^-- (MySQL|MariaDB) dump /.test(text)) {
       this.ending = "suspect";
       this.isOwnExport = text.includes("kubectl porpoise export");
@@ -52,12 +51,13 @@ export class DumpSurvey {
     this.statements += 1;
     this.currentStatement = { bytes: 0, line };
     this.followTransaction(statement);
-    if (target === undefined) return;
-    if (target.db !== undefined && !isReservedDatabase(target.db)) this.databases.add(decodeName(target.db));
-    // A copy, because a slice would keep its whole statement in memory.
-    const name = Buffer.from(target.name, "latin1").toString("latin1");
-    this.objects.add(name);
-    if (target.kind !== "TABLE") return;
+    for (const part of splitCompoundStatement(statement)) {
+      const reason = findUnloadableReason(part);
+      if (reason !== undefined) throw new InvalidSqlFileError(`line ${part.line} ${reason}`);
+      this.effects.addStatement(part);
+    }
+    if (target?.kind !== "TABLE") return;
+    const { name } = target;
     if (verb === "CREATE") this.createdTables.add(name);
     if (!isRowStatement(statement)) return;
     if (this.uncommittedTables.size === 0) this.transactionLine = line;
@@ -86,6 +86,6 @@ export class DumpSurvey {
 
 function listTables(tables: ReadonlySet<string>): string {
   if (tables.size === 0) return "no table";
-  const names = [...tables].slice(-MAX_LISTED_TABLES).map(decodeName);
+  const names = [...tables].slice(-MAX_LISTED_TABLES);
   return `${formatCount(tables.size, "table")} (${tables.size > names.length ? "…, " : ""}${names.join(", ")})`;
 }

@@ -1,0 +1,283 @@
+/** Collects what a dump would do to a server. Memory use grows with its objects, but not with its rows. Pure. */
+import { isReservedDatabase } from "../../../api/kinds/reservedNames";
+import { unquoteSqlName } from "../../../api/mysql/sqlTokens";
+import { decodeSqlBytes } from "../../../lib/sqlDump/charsets";
+import { listDefinerClauses, readAccount } from "../../../lib/sqlDump/conversions";
+import { StatementEditor } from "../../../lib/sqlDump/editor";
+import { SessionVariable } from "../../../lib/sqlDump/sessionVariable";
+import {
+  decodeSqlName,
+  isRowStatement,
+  listStatementItems,
+  type SqlStatement,
+} from "../../../lib/sqlDump/statements";
+import { parseAnnotation } from "./annotations";
+import { findDatabaseReferences, findQualifiersInStrings } from "./references";
+
+export interface DumpName {
+  /** Undefined for the default database with which the session starts. */
+  readonly db: string | undefined;
+  readonly name: string;
+}
+
+export interface DumpTable extends DumpName {
+  /** The dump drops the table, or deletes or replaces its rows. */
+  isReplaced?: boolean;
+  definition?: string;
+  /** The line of a CREATE TABLE statement that fails if the table exists. */
+  conflictLine?: number;
+}
+
+/** A view or stored program. */
+export interface DumpObject extends DumpName {
+  readonly kind: string;
+  readonly definer: string | undefined;
+  readonly runsAsInvoker: boolean;
+  /** A later statement of the dump needs the definer's privileges. */
+  isUsed?: boolean;
+}
+
+export interface DatabaseDefaults {
+  readonly charset?: string;
+  readonly collation?: string;
+}
+
+export interface DumpDatabase {
+  defaults?: DatabaseDefaults;
+  isCreated?: boolean;
+  isAltered?: boolean;
+  dropLine?: number;
+  /** The line of a CREATE DATABASE statement that fails if the database exists. */
+  conflictLine?: number;
+}
+
+export interface DumpReference {
+  readonly database: string;
+  /** Undefined for a statement that runs during the import. Only the first one for each database is kept. */
+  readonly object: DumpObject | undefined;
+  readonly line: number;
+  readonly isInString: boolean;
+}
+
+export interface ColumnChecksum {
+  readonly table: string;
+  readonly column: string;
+  readonly checksum: string;
+}
+
+export const toNameKey = (...parts: readonly unknown[]): string => JSON.stringify(parts);
+
+export const setsDefiner = ({ verb, target }: SqlStatement): boolean =>
+  /^(CREATE (PROCEDURE|FUNCTION|TRIGGER)|(CREATE|ALTER) (VIEW|EVENT))$/.test(`${verb} ${target?.kind}`);
+
+function listOptionValues(editor: StatementEditor, option: RegExp): string[] {
+  return editor.find(option).flatMap((at) => {
+    const token = editor.tokens[editor.findOptionValue(at)];
+    const value = token ? decodeSqlBytes(unquoteSqlName(token)).toLowerCase() : "default";
+    return value === "default" ? [] : [value.replace(/^utf8(?=_|$)/, "utf8mb3")];
+  });
+}
+
+/** Reads the options of CREATE DATABASE. */
+const readDatabaseDefaults = (editor: StatementEditor): DatabaseDefaults => ({
+  charset: listOptionValues(editor, /^(SET|CHARSET)$/).at(-1),
+  collation: listOptionValues(editor, /^COLLATE$/).at(-1),
+});
+
+export class DumpEffects {
+  /** The database that the dump's header names. */
+  headerDatabase: string | undefined;
+  /** The line of the first statement that needs a default database before any USE. */
+  unqualifiedLine: number | undefined;
+  /** The line of the first GRANT. */
+  grantLine: number | undefined;
+  /** The line of the first statement that is too long to inspect, other than a list of rows. */
+  uncheckedLine: number | undefined;
+  /** The database of the last USE. */
+  currentDatabase: string | undefined;
+  /** A procedure or prepared statement has run, and may have created or dropped anything. */
+  hasRunDynamicSql = false;
+  /** The first time zone that the dump sets for its rows. */
+  rowTimeZone: string | undefined;
+  readonly checksums: ColumnChecksum[] = [];
+  /** The databases of the statements' first objects, other than MySQL's own. */
+  readonly namedDatabases = new Set<string>();
+  readonly databases = new Map<string | undefined, DumpDatabase>();
+  readonly tables = new Map<string, DumpTable>();
+  readonly objects = new Map<string, DumpObject>();
+  readonly references = new Map<string, DumpReference>();
+  readonly createdAccounts = new Set<string>();
+  /** The collations in table definitions, each with the line of its first use. */
+  readonly collations = new Map<string, number>();
+  /** The server options that an export has recorded. */
+  readonly options = new Map<string, string>();
+  private recordedDefiner: string | undefined;
+  private readonly triggersByTable = new Map<string, DumpObject[]>();
+  /** The tables that a statement may have dropped or renamed, in lower case. */
+  private readonly freedNames = new Set<string>();
+  private readonly timeZone = new SessionVariable("time_zone");
+
+  addComment(text: string): void {
+    const {
+      database,
+      collation,
+      definer,
+      option,
+      value,
+      table = "",
+      column = "",
+      checksum,
+    } = parseAnnotation(text);
+    if (checksum !== undefined) this.checksums.push({ table, column, checksum });
+    this.recordedDefiner = definer;
+    if (this.tables.size === 0) this.headerDatabase ??= database;
+    if (option !== undefined && value !== undefined) this.options.set(option, value);
+    if (collation === undefined) return;
+    if (database === undefined) this.getDatabase(undefined).isAltered = true;
+    else this.getDatabase(undefined).defaults = { collation };
+  }
+
+  addStatement(statement: SqlStatement): void {
+    const { target, line, text, isComplete } = statement;
+    const db = target?.db ?? this.currentDatabase;
+    if (target) this.addTargetDatabase(db, line);
+    if (!isComplete && !/^(INSERT|REPLACE)\b[^]{0,65536}?\bVALUES\b/i.test(text)) this.uncheckedLine ??= line;
+    const object = isRowStatement(statement)
+      ? void this.addRows(statement, db)
+      : this.addOther(statement, db);
+    for (const { database } of findDatabaseReferences(statement))
+      this.addReference({ database, object, line, isInString: false });
+    this.recordedDefiner = undefined;
+  }
+
+  private addTargetDatabase(db: string | undefined, line: number): void {
+    if (db === undefined) this.unqualifiedLine ??= line;
+    else if (isReservedDatabase(db))
+      this.addReference({ database: db, object: undefined, line, isInString: false });
+    else this.namedDatabases.add(db);
+  }
+
+  private addReference(reference: DumpReference): void {
+    const { database, object, isInString } = reference;
+    const key = toNameKey(database, object?.kind, object?.db, object?.name, isInString);
+    if (!this.references.has(key)) this.references.set(key, reference);
+  }
+
+  private addRows({ verb, target }: SqlStatement, db: string | undefined): void {
+    if (target === undefined) return;
+    this.rowTimeZone ??= this.timeZone.value;
+    if (verb === "DELETE" || verb === "REPLACE") this.getTable(db, target.name).isReplaced = true;
+    if (this.triggersByTable.size === 0) return;
+    for (const trigger of this.triggersByTable.get(toNameKey(db, target.name, verb)) ?? [])
+      trigger.isUsed = true;
+  }
+
+  private addOther(statement: SqlStatement, db: string | undefined): DumpObject | undefined {
+    const { verb, target, line, charset } = statement;
+    const editor = new StatementEditor(statement);
+    const object = setsDefiner(statement) ? this.addObject(statement, editor, db) : undefined;
+    if (target === undefined) this.addServerStatement(statement, editor);
+    else if (target.kind === "DATABASE") this.addDatabase(statement, editor, db);
+    else if (verb === "CREATE" && target.kind === "TABLE")
+      this.addTable(statement, editor, { db, name: target.name });
+    else if (object === undefined) this.addTableChange(statement, editor);
+    if (verb === "SET" || verb === "CALL" || editor.words.includes("PREPARE"))
+      for (const database of findQualifiersInStrings(editor, charset))
+        this.addReference({ database, object, line, isInString: true });
+    return object;
+  }
+
+  private addServerStatement({ verb, line }: SqlStatement, editor: StatementEditor): void {
+    this.hasRunDynamicSql ||= verb === "CALL" || verb === "EXECUTE";
+    if (verb === "SET") this.timeZone.follow(editor.tokens);
+    if (verb === "GRANT") this.grantLine ??= line;
+    if (verb !== "CREATE" || !/^(USER|ROLE)$/.test(editor.word(1))) return;
+    for (const at of [editor.word(2) === "IF" ? 4 : 1, ...editor.find(/^,$/)])
+      this.createdAccounts.add(readAccount(editor, at + 1).account ?? "");
+  }
+
+  private addDatabase({ verb, line }: SqlStatement, editor: StatementEditor, db: string | undefined): void {
+    const database = this.getDatabase(db);
+    if (verb === "USE") this.currentDatabase = db;
+    if (verb === "DROP") database.dropLine ??= line;
+    if (verb === "ALTER") database.isAltered = true;
+    if (verb !== "CREATE") return;
+    database.isCreated = true;
+    database.defaults ??= readDatabaseDefaults(editor);
+    if (database.dropLine === undefined && editor.word(2) !== "IF") database.conflictLine ??= line;
+  }
+
+  private addTable(
+    { text, charset, line }: SqlStatement,
+    editor: StatementEditor,
+    { db, name }: DumpName,
+  ): void {
+    if (editor.word(1) !== "TABLE") return;
+    const table = this.getTable(db, name);
+    table.definition = decodeSqlBytes(text, charset);
+    if (editor.word(2) !== "IF" && !this.hasRunDynamicSql && !this.freedNames.has(name.toLowerCase()))
+      table.conflictLine ??= line;
+    for (const collation of listOptionValues(editor, /^COLLATE$/))
+      if (!this.collations.has(collation)) this.collations.set(collation, line);
+  }
+
+  private addTableChange({ verb, text, charset }: SqlStatement, editor: StatementEditor): void {
+    const isEmptied = verb === "TRUNCATE" || (verb === "DROP" && /^TABLES?$/.test(editor.word(1)));
+    const targets = listStatementItems(decodeSqlBytes(text, charset)).flatMap((item) => item.targets);
+    for (const { kind, db = this.currentDatabase, name } of targets) {
+      this.freedNames.add(name.toLowerCase());
+      if (isEmptied) this.getTable(db, name).isReplaced = true;
+      if (verb === "DROP") this.objects.delete(toNameKey(kind, db, name));
+    }
+  }
+
+  private addObject(
+    { target, charset }: SqlStatement,
+    editor: StatementEditor,
+    db: string | undefined,
+  ): DumpObject {
+    const { kind = "", name = "", table } = target ?? {};
+    const kindAt = editor.words.indexOf(kind);
+    const clause = listDefinerClauses(editor).find(({ firstToken }) => firstToken < kindAt);
+    const definer = clause && (clause.account ?? this.recordedDefiner);
+    const object = { kind, db, name, definer, runsAsInvoker: hasInvokerSecurity(editor, kind) };
+    if (kind === "VIEW") this.markUsedByView(editor, db, charset);
+    if (table !== undefined) {
+      const key = toNameKey(db, table, editor.word(editor.words.indexOf("ON") - 1));
+      this.triggersByTable.set(key, [...(this.triggersByTable.get(key) ?? []), object]);
+    }
+    this.objects.set(toNameKey(kind, db, name), object);
+    return object;
+  }
+
+  /** MySQL opens the views and functions of a new view with their definers' privileges. */
+  private markUsedByView(editor: StatementEditor, db: string | undefined, charset: string): void {
+    editor.tokens.forEach((token, at) => {
+      const isCall = editor.word(at + 1) === "(";
+      if (!isCall && editor.word(at + 1) !== "." && !/^(FROM|JOIN|\()$/.test(editor.word(at - 1))) return;
+      const used = this.objects.get(
+        toNameKey(isCall ? "FUNCTION" : "VIEW", db, decodeSqlName(token, charset)),
+      );
+      if (used) used.isUsed = true;
+    });
+  }
+
+  private getDatabase(db: string | undefined): DumpDatabase {
+    const database = this.databases.get(db) ?? {};
+    this.databases.set(db, database);
+    return database;
+  }
+
+  private getTable(db: string | undefined, name: string): DumpTable {
+    const table = this.tables.get(toNameKey(db, name)) ?? { db, name };
+    this.tables.set(toNameKey(db, name), table);
+    return table;
+  }
+}
+
+/** The same words in a program's body belong to a view that the program creates. */
+function hasInvokerSecurity(editor: StatementEditor, kind: string): boolean {
+  const bodyAt = editor.find(/^(CREATE|ALTER)$/)[1] ?? editor.words.length;
+  const at = editor.find(/^SQL$/).find((one) => one < bodyAt && editor.word(one + 1) === "SECURITY");
+  return kind !== "TRIGGER" && kind !== "EVENT" && at !== undefined && editor.word(at + 2) === "INVOKER";
+}

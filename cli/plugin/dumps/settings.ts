@@ -1,0 +1,62 @@
+/** Names the imported tables whose generated values or indexes depend on a setting that may differ. Pure. */
+import {
+  buildExpressionSettings,
+  EXPRESSION_OPTION_DEFAULTS,
+  FULL_TEXT_OPTION_DEFAULTS,
+  getDataOption,
+  type DataOptions,
+} from "../../../api/mysql/dataOptions";
+import { analyseExpressions } from "../../../lib/sqlDump/expressions";
+import type { ImportContext } from "./destination";
+
+/** The options that an export records. */
+export const RECORDED_OPTIONS = Object.keys({ ...EXPRESSION_OPTION_DEFAULTS, ...FULL_TEXT_OPTION_DEFAULTS });
+
+/** What an expression must contain to depend on an option. Any expression may depend on the other options. */
+const DEPENDENT_SYNTAX: Readonly<Record<string, RegExp>> = {
+  block_encryption_mode: /aes_\w+\(/i,
+  default_week_format: /week\(/i,
+  div_precision_increment: / \/ /,
+  lc_time_names: /(monthname|dayname|date_format|from_unixtime)\(/i,
+  max_points_in_geometry: /st_buffer/i,
+};
+
+function dependsOnOption(definition: string, option: string): boolean {
+  if (option in FULL_TEXT_OPTION_DEFAULTS) return /^ *FULLTEXT /m.test(definition);
+  const { usesTimeZone, hasExpressions } = analyseExpressions(definition.replaceAll("\r\n", "\n"));
+  if (option === "default_time_zone") return usesTimeZone;
+  return hasExpressions && DEPENDENT_SYNTAX[option]?.test(definition) !== false;
+}
+
+/** Equal results mean equal effects. A pod's system time zone is UTC. */
+function normaliseOption(options: DataOptions, option: string): string {
+  const value = getDataOption(options, option);
+  return option === "sql_mode"
+    ? buildExpressionSettings({ sql_mode: value }).join()
+    : value.replace(/^(SYSTEM|(Etc\/)?UTC)$/i, "+00:00");
+}
+
+export function describeSettings({ effects, names, server }: ImportContext): string[] {
+  const warn = (option: string, text: string): string[] => {
+    const tables = [...effects.tables.values()].filter(({ definition = "" }) =>
+      dependsOnOption(definition, option),
+    );
+    return tables.length === 0 ? [] : [`${text}: ${tables.map((table) => names.format(table)).join(", ")}.`];
+  };
+  if (effects.options.size === 0)
+    return effects.rowTimeZone === undefined
+      ? []
+      : warn(
+          "default_time_zone",
+          `The dump loads its rows in the time zone ${effects.rowTimeZone}. If your application uses another one, the generated columns and indexes of these tables get other values, until you rebuild them with ALTER TABLE … FORCE, ALGORITHM=COPY in its time zone`,
+        );
+  const source = Object.fromEntries(effects.options);
+  return RECORDED_OPTIONS.filter(
+    (option) => normaliseOption(source, option) !== normaliseOption(server.options, option),
+  ).flatMap((option) =>
+    warn(
+      option,
+      `The option ${option} was "${getDataOption(source, option)}" in the exported cluster, but is "${getDataOption(server.options, option)}" here. Unless you set it in spec.config before the import, generated columns and indexes can give other results in these tables`,
+    ),
+  );
+}
