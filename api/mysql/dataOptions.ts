@@ -119,7 +119,7 @@ export function formatOptionAssignment(name: string, value: string): string {
 }
 
 /** These modes change the value of an expression, and neither its syntax nor which stored values are accepted. */
-const EXPRESSION_SQL_MODES = [
+export const EXPRESSION_SQL_MODES = [
   "NO_UNSIGNED_SUBTRACTION",
   "PAD_CHAR_TO_FULL_LENGTH",
   "TIME_TRUNCATE_FRACTIONAL",

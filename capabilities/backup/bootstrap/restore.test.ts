@@ -182,6 +182,17 @@ describe("bootstrapping from a MySQLBackup", () => {
     });
   });
 
+  test("passes holdEvents to the Job, and reports its warnings in the status and as events", async () => {
+    backup(STATUS);
+    await harness.createCluster({ bootstrap: { restore: { backup: "nightly", holdEvents: true } } });
+    expect(harness.getJobConfig(harness.jobs()[0])).toMatchObject({ holdEvents: true });
+    harness.startJobs();
+    harness.finishJob(JOB, { ...SUCCESSFUL_BACKUP_RESULT, warnings: ["Events are held."] });
+    await harness.reconcileTimes(2);
+    expect(harness.events("RestoreWarning")).toEqual([expect.stringContaining("Events are held.")]);
+    expect(harness.cluster().status?.restored?.warnings).toEqual(["Events are held."]);
+  });
+
   test("lists unmanaged accounts that keep their old passwords in the status and the event", async () => {
     backup(STATUS);
     const spec = { cluster: "shop", name: "api" };

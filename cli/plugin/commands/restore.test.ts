@@ -54,6 +54,13 @@ describe("an in-place restore", () => {
     expect([code, restores()]).toEqual([exit, []]);
   });
 
+  test("requests that events are held, and prints the restore's warnings", async () => {
+    cli.onSleep = becomes({ phase: "AwaitingConclusion", warnings: ["Events are held."] });
+    const { err } = await cli.runCommand("restore", "shop", "--yes", "--hold-events");
+    expect(restores()[0]?.spec.holdEvents).toBe(true);
+    expect(err).toContain("Warning: Events are held.");
+  });
+
   test("skips the confirmation with --yes", async () => {
     await cli.runCommand("restore", "shop", "--yes", "--no-wait");
     expect(restores()).toHaveLength(1);

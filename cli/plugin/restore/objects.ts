@@ -83,7 +83,17 @@ export const buildRestoreFromSource = (
  */
 const COPIED_FIELDS = [
   ...["version", "image", "imagePullPolicy", "imagePullSecrets", "instances", "witness", "resources"],
-  ...["storage", "config", "pod", "tls", "encryption", "keyProvider", "backup", "networkPolicy"],
+  ...[
+    "storage",
+    "config",
+    "configFrom",
+    "pod",
+    "tls",
+    "encryption",
+    "keyProvider",
+    "backup",
+    "networkPolicy",
+  ],
 ] as readonly (keyof MySQLClusterSpec)[];
 
 /** Builds a new cluster with the source's settings, bootstrapped from its backup. */
