@@ -72,6 +72,6 @@ export async function warnAboutRebuiltIndexes(
   }
   if (tables.length > 0)
     progress.warn?.(
-      `Encryption rebuilds indexes whose entries depend on the time zone. If the application does not use the cluster's default zone, run ALTER TABLE ... FORCE in the application's zone for: ${tables.join(", ")}.`,
+      `Encryption rebuilds indexes whose entries depend on the time zone. If the application does not use the cluster's default zone, drop and add those indexes in the application's zone for: ${tables.join(", ")}.`,
     );
 }

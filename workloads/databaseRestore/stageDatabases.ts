@@ -33,6 +33,7 @@ import { buildTableScope, lowerCaseSelection, measureTables, renameTablesForStag
 import { SWAP_SESSION_SETUP_SQL } from "./storedObjects";
 import { assertParentsExist } from "./tableChecks";
 import type { BackupJobDependencies } from "../job/dependencies";
+import { reviewScratchData } from "../dataDirectory/reviewData";
 
 /** A failover interrupts a load, which then starts again. */
 const MAX_LOAD_ATTEMPTS = 5;
@@ -72,6 +73,7 @@ export async function stageRestoredDatabases(
   const options = { ...restored.dataOptions, ...NON_DURABLE_MYSQLD_OPTIONS, max_allowed_packet: "1G" };
   const { server } = await startDumpSourceServer(mysqld, resolveRestoreDestination(config).datadir, options);
   try {
+    await reviewScratchData(server, config, dependencies.progress);
     await loadStagedDatabases(server, address, { config, selection, dependencies, restored });
   } finally {
     await server.kill();
@@ -91,10 +93,11 @@ function isRequested({ databases, selection }: PartialRestoreConfig, table: Tabl
 
 /** A logical backup is also restored in full, because its views may depend on other databases. */
 export async function restoreEntireBackup(
-  config: RestoreJobConfig,
+  request: RestoreJobConfig,
   dependencies: BackupJobDependencies,
   isChecked?: (table: TableName) => boolean,
 ): Promise<RestoredSource> {
+  const config = { ...request, isScratch: true } as const;
   const found = await findLogicalBackup(config, dependencies);
   if (!found) return restorePhysicalBackup(config, dependencies);
   const { gtids, dataOptions } = await restoreLogicalBackup(found, config, dependencies, isChecked);
@@ -145,7 +148,7 @@ async function loadStagedDatabases(
       });
       for (const warning of warnings) progress.warn?.(warning);
       return await withPrimarySession(address, (query) =>
-        createDatabaseRestoreRecord(query, id, { ...record, warnings }),
+        createDatabaseRestoreRecord(query, id, { ...record, warnings: progress.warnings ?? warnings }),
       );
     } catch (error) {
       if (!signal.aborted && tries < MAX_LOAD_ATTEMPTS && isFailoverError(error)) continue;

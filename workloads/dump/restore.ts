@@ -38,6 +38,7 @@ import {
   FULL_TEXT_OPTION_DEFAULTS,
   type DataOptions,
 } from "../../api/mysql/dataOptions";
+import { reviewRestoredData } from "../dataDirectory/reviewData";
 
 export interface StoredLogicalBackup {
   readonly path: string;
@@ -105,6 +106,12 @@ export async function restoreLogicalBackup(
       await server.query(
         `REPLACE INTO porpoise.account (name, salt, digest) VALUES (${quoteString(`root:${name}`)}, '', '')`,
       );
+    await reviewRestoredData(
+      server,
+      config,
+      getBackupDataOptions(manifest, config.options),
+      dependencies.progress,
+    );
     accounts = await listRestoredUserAccounts(server);
     if (config.follows === true) for (const one of buildReplicaStatements(manifest)) await server.query(one);
   });
