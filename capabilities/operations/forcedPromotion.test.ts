@@ -169,6 +169,15 @@ describe("a forced promotion", () => {
     expect(harness.cluster().metadata.annotations?.[ANNOTATION.forcedPromotion]).toBe(`${EAST_CLUSTER_ID} 3`);
   });
 
+  test("says after a timeout that the source stays deposed", async () => {
+    harness.agents.onSiteCommand = () => ({ status: SILENT, gtids: "", missing: 40 });
+    harness.createOperation("act", FORCED);
+    await harness.reconcile();
+    harness.nowMs += 86_400_000;
+    await harness.reconcile();
+    expect(harness.status("act").result).toMatch(/^Timed out .* east\/shop may stay read-only/);
+  });
+
   test("deposes the source before opening for writes, and survives a controller restart", async () => {
     const seen: unknown[] = [];
     harness.agents.onSiteCommand = (_, request) => {

@@ -109,6 +109,11 @@ export const forcedPromotionProcedure: OperationProcedure<Facts, Effect> = {
           steps: buildSteps("Skipped", "Skipped"),
           finalOutcome: buildCancelledOutcome("Cancelled. No data was discarded."),
         },
+  onTimeout(situation, outcome) {
+    if (!hasTakeoverStarted(situation)) return {};
+    const result = `${outcome.result} The takeover has begun and is not undone, so ${getSourceClusterName(situation)} may stay read-only. Unless this cluster accepts writes, repeat the forced promotion.`;
+    return { finalOutcome: { ...outcome, result } };
+  },
   applyEffect: (context, situation, effect) =>
     effect === "takeOver" ? executeTakeover(context, situation) : swapReplicaOf(context, situation),
 };

@@ -167,3 +167,17 @@ test.each(["east", "retail"])(
     expect(harness.cluster().spec.replicaOf ?? null).toBeNull();
   },
 );
+
+test("a promotion that is cancelled after the source has handed over completes", async () => {
+  reportSiteStatus(FOLLOWS);
+  await harness.reconcile();
+  harness.createOperation("act", { type: "promote" });
+  await harness.reconcile();
+  harness.kube.putStatus(east(), { replicaOf: { state: "Following" } });
+  harness.cancel("act");
+  await harness.reconcile();
+  expect(harness.cluster().spec.replicaOf ?? null).toBeNull();
+  reportSiteStatus({ phase: "writes", epoch: 1, writer: "b" });
+  await harness.reconcile();
+  expect(harness.status("act").phase).toBe("Succeeded");
+});

@@ -40,6 +40,8 @@ interface MoveReplicaOf {
 interface Facts {
   /** The source's status message about the switchover. */
   readonly sourceMessage?: string;
+  /** The source has named this cluster as the writer, which is the commit point. */
+  readonly hasHandedOver?: boolean;
   /** What the operation has to wait for before it may change the source's spec. */
   readonly blocker?: string;
 }
@@ -60,6 +62,7 @@ async function readFacts({ kube }: ReconcileContext, situation: OperationSituati
   const blocker = findBlocker(situation.cluster, source);
   if (blocker !== undefined) return { blocker };
   const { state, message } = source.status?.replicaOf ?? {};
+  if (state === "Following") return { hasHandedOver: true };
   return state === "Writing" && message !== undefined ? { sourceMessage: message.replace(/\.$/, "") } : {};
 }
 
@@ -84,6 +87,9 @@ function refersToThirdCluster(cluster: MySQLCluster, expected: MySQLCluster): bo
 }
 
 const isMoved = ({ cluster }: OperationSituation): boolean => cluster.spec.replicaOf === undefined;
+
+const isCommitted = (situation: OperationSituation & Facts): boolean =>
+  acceptsWrites(situation) || (isMoved(situation) && situation.hasHandedOver === true);
 
 const plannedPromotionProcedure: OperationProcedure<Facts, MoveReplicaOf> = {
   readFacts,
@@ -122,7 +128,7 @@ const plannedPromotionProcedure: OperationProcedure<Facts, MoveReplicaOf> = {
   },
   canEndImmediately: isEveryStepPending,
   cancel(situation) {
-    if (acceptsWrites(situation)) return plannedPromotionProcedure.decideNext(situation);
+    if (isCommitted(situation)) return plannedPromotionProcedure.decideNext(situation);
     const { steps: recorded = [] } = situation.operation.status ?? {};
     return {
       steps: recorded,
@@ -130,7 +136,11 @@ const plannedPromotionProcedure: OperationProcedure<Facts, MoveReplicaOf> = {
       finalOutcome: buildCancelledOutcome("Cancelled. This cluster is still a replica."),
     };
   },
-  onTimeout: (situation) => (acceptsWrites(situation) ? {} : planRevert(situation)),
+  onTimeout(situation, outcome) {
+    if (!isCommitted(situation)) return planRevert(situation);
+    const result = `${outcome.result} The source has handed over, and this cluster opens for writes when it has caught up.`;
+    return { finalOutcome: { ...outcome, result } };
+  },
   applyEffect: moveReplicaOf,
 };
 

@@ -19,6 +19,10 @@ import type { StepPhase, OperationStatus, OperationStepState } from "./status";
 /** The key in `status.before` for the remote cluster's name. */
 const SOURCE_KEY = "far";
 
+/** The commit point is a row that the source writes, and that may not have arrived yet. */
+const WITHDRAWN =
+  "The switchover request was withdrawn. If the source has already handed over, this cluster still becomes the writer without losing data, so check status.replicaOf.state on both clusters.";
+
 const buildStep = (phase: StepPhase): readonly OperationStepState[] => [
   { name: "ask for the writes", phase },
 ];
@@ -60,9 +64,12 @@ export const remotePromotionProcedure: OperationProcedure<object, "request" | "s
       : {
           steps: buildStep("Skipped"),
           effect: "stop",
-          finalOutcome: buildCancelledOutcome("Cancelled. The switchover request was withdrawn."),
+          finalOutcome: buildCancelledOutcome(`Cancelled. ${WITHDRAWN}`),
         },
-  onTimeout: () => ({ effect: "stop" }),
+  onTimeout: (_, outcome) => ({
+    effect: "stop",
+    finalOutcome: { ...outcome, result: `${outcome.result} ${WITHDRAWN}` },
+  }),
   async applyEffect(context, situation, effect) {
     const { leader } = situation.members;
     const primary = leader && createOwnPrimaryClient(context, leader.name);
