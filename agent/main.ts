@@ -32,7 +32,7 @@ import {
 import { createAgentHealthApp, createAgentApiApp } from "./http/apps";
 import { openIntentStore, type IntentStore } from "./http/intent";
 import { createAgentMetrics, type AgentMetrics } from "./http/metrics";
-import { QuorumRecoveryHandler } from "./http/recovery";
+import { isRecoveryUncommitted, QuorumRecoveryHandler } from "./http/recovery";
 import { createSwitchoverCheck } from "./http/switchoverCheck";
 import { createAgentUpgradeHandler, hashRunningBundle } from "./http/agentUpgrade";
 import { createInPlaceRestoreHandler } from "./http/restore";
@@ -76,7 +76,7 @@ import {
   type EndpointPublishTarget,
 } from "./routing/publish";
 import { preserveDiscardedLogKeys } from "./member/dataSwap/discardedLogKeys";
-import { finishPendingDataSwap } from "./member/dataSwap/swap";
+import { finishPendingDataSwap, undoRevokedDataSwap } from "./member/dataSwap/swap";
 import { keepProgramCodeResident } from "./runtime/residentCode";
 import { watchEventLoopStalls } from "./runtime/stalls";
 import { StatementCostHistory } from "./diagnostics/statements/history";
@@ -114,14 +114,7 @@ async function main(): Promise<void> {
   process.on("uncaughtException", onFatalError);
   process.on("unhandledRejection", onFatalError);
   await writeClientOptions(env.paths.runDirectory, log);
-  const completedSwap = await finishPendingDataSwap(
-    env.paths,
-    () => killMysqldViaSupervisor(env.paths.supervisorSocket),
-    { afterMove: (order) => preserveDiscardedLogKeys(env, order, log) },
-  );
-  if (completedSwap) log.warn(completedSwap, "swapped the data directory for an in-place restore");
-  const store = await openAgentStateStore(env.paths.agentState, env.instance);
-  const intents = await openIntentStore(env.paths.agentState, () => store.durable.clusterId);
+  const { store, intents } = await openVolume(env, log);
   const certificates = await watchCertificates(env.paths.agentTls, log);
   const fence = env.dataless ? undefined : findInstanceFence(intents.current(), env.instance);
   const exit = (): never => process.exit(0);
@@ -139,6 +132,7 @@ async function main(): Promise<void> {
   const pauseTracker = new ProxyPauseTracker(systemClock.now);
   const holdClients = (): Promise<boolean> => pauseTracker.waitUntilPaused(PROXY_PAUSE_TIMEOUT_MS);
   const target = await createPublishTarget(env);
+  if (await isRecoveryUncommitted(store.durable, intents.current(), target.slices)) intents.holdClosed();
   const primaryService = await openPrimaryServiceWatcher({ env, log, intents, peers, target });
   const shared = { env, log, store, intents, peers, certificates, pauseTracker, primaryService };
   const member = await createMysqldForTopology(env, { ...shared, holdClients });
@@ -182,6 +176,27 @@ async function main(): Promise<void> {
   process.on("SIGTERM", () => void restartOnSigterm(agent.topology, log));
   const { id: memberId, epoch: term } = agent.topology.member();
   log.info({ memberId, term, version: env.version }, "agent started");
+}
+
+/** Completes or undoes a data swap before the member's state is read. */
+async function openVolume(
+  env: AgentEnv,
+  log: AgentLogger,
+): Promise<Pick<MainDependencies, "store" | "intents">> {
+  const { paths } = env;
+  const stopMysqld = (): Promise<void> => killMysqldViaSupervisor(paths.supervisorSocket);
+  const completedSwap = await finishPendingDataSwap(paths, stopMysqld, {
+    afterMove: (order) => preserveDiscardedLogKeys(env, order, log),
+  });
+  if (completedSwap) log.warn(completedSwap, "swapped the data directory for an in-place restore");
+  const intents = await openIntentStore(paths.agentState, () => store.durable.clusterId);
+  const { revokedClusterIds = [] } = intents.current() ?? {};
+  const clusterId = await undoRevokedDataSwap(paths, stopMysqld, { revokedClusterIds });
+  if (clusterId !== undefined) log.warn({ clusterId }, "undid the data swap of an abandoned restore");
+  const store: AgentStateStore = await openAgentStateStore(paths.agentState, env.instance);
+  if (revokedClusterIds.includes(store.durable.clusterId))
+    throw new Error("an earlier release swapped in the data of an abandoned restore. Rebuild the instance");
+  return { store, intents };
 }
 
 const getOwnEndpoint = ({ instance, pod, podIp: ip, node }: AgentEnv): PublishedEndpoint => ({
@@ -442,7 +457,12 @@ function createAdminHandlers(
       isPrimary: () => topology.canCommit(),
       now: systemClock.now,
     }),
-    inPlaceRestore: createInPlaceRestoreHandler({ topology, paths: env.paths, log }),
+    inPlaceRestore: createInPlaceRestoreHandler({
+      topology,
+      getPendingClusterId: () => parts.intents.current()?.pendingClusterId,
+      paths: env.paths,
+      log,
+    }),
     agentUpgrade: createAgentUpgradeHandler({
       topology,
       bundle: env.bundle,
@@ -460,8 +480,12 @@ function createAdminHandlers(
 function applyIntent(
   intent: ClusterIntent,
   topology: ReplicationTopology,
-  { peers, mysql, log }: MainDependencies,
+  { peers, mysql, log, store }: MainDependencies,
 ): void {
+  if (intent.revokedClusterIds?.includes(store.durable.clusterId)) {
+    log.warn({}, "the restore was abandoned; restarting the agent to undo the data swap");
+    process.exit(0);
+  }
   const { epoch, generation, members, initialised, stopped, onlineConfig } = intent;
   const { remoteRoot = false, readOnly = false, logs } = intent;
   log.info({ epoch, generation, members, initialised }, "applying the desired state from the controller");

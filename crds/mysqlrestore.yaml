@@ -306,6 +306,7 @@ spec:
                     clusterId: { type: string, maxLength: 36, description: "Cluster ID after the swap." }
                     closedTime: { type: string, format: date-time, description: "Time at which the cluster stopped accepting clients for the swap." }
                     orderedTime: { type: string, format: date-time, description: "Time at which the instance was instructed to start the swap." }
+                    committedTime: { type: string, format: date-time, description: "Time by which the cluster had adopted the new ID. Deleting the MySQLRestore no longer cancels the swap." }
                     failure: { type: string, maxLength: 4096, description: "Reason why the restored data is being discarded." }
                 startTime: { type: string, format: date-time, description: "Start time." }
                 endTime: { type: string, format: date-time, description: "Completion time." }

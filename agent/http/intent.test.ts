@@ -55,3 +55,40 @@ test("applies an intent once even if it cannot be written, and writes it when it
   expect(await onDisk()).toEqual(newer);
   expect(acted).toEqual([intent, newer]);
 });
+
+const PENDING_ID = "22222222-0000-4000-8000-000000000000";
+const closed: ClusterIntent = { ...intent, stopped: true, pendingClusterId: PENDING_ID };
+const committed: ClusterIntent = { ...intent, clusterId: PENDING_ID, formerClusterIds: [intent.clusterId] };
+
+test("reopens after an uncommitted swap only when the revocation is on disk", async () => {
+  await api.putIntent(closed);
+  await mkdir(temporaryPath());
+  await expect(api.putIntent(intent)).rejects.toThrow();
+  expect(acted).toEqual([closed]);
+  await rm(temporaryPath(), { recursive: true });
+  await api.putIntent(intent);
+  const reopened = { ...intent, revokedClusterIds: [PENDING_ID] };
+  expect([acted.at(-1), await onDisk()]).toEqual([reopened, reopened]);
+});
+
+test("rejects a revoked ID after a restart, even from a re-created MySQLCluster", async () => {
+  await api.putIntent(closed);
+  await api.putIntent({ ...intent, epoch: 2_000 });
+  const restarted = await openIntentStore(directory, () => intent.clusterId);
+  for (const late of [committed, closed])
+    expect(await restarted.put({ ...late, epoch: 3_000 })).toMatchObject({ accepted: false, status: 409 });
+});
+
+test("a swapped volume returns to its previous cluster before the commit, but not after it", async () => {
+  for (const [sequence, revokedClusterIds] of [
+    [[closed, intent], [PENDING_ID]],
+    [[committed, closed, intent], undefined],
+  ] as const) {
+    let volumeId = intent.clusterId;
+    const store = await openIntentStore(createTemporaryDirectory(), () => volumeId);
+    await store.put(closed);
+    volumeId = PENDING_ID;
+    for (const next of sequence) await store.put(next);
+    expect(store.current()).toEqual(revokedClusterIds ? { ...intent, revokedClusterIds } : committed);
+  }
+});

@@ -6,7 +6,7 @@
 import { mkdir, readFile } from "node:fs/promises";
 import * as path from "node:path";
 import { formatGtidSet, parseGtidSet, unionGtidSets, type GtidText } from "../../api/mysql/gtid";
-import { CLUSTER_INTENT_SCHEMA, type ClusterIntent } from "../../api/wire/intent";
+import { CLUSTER_INTENT_SCHEMA, namesClusterId, type ClusterIntent } from "../../api/wire/intent";
 import { replaceFileAtomically } from "../../utils/replaceFile";
 import { parseWireMessage, parseWireMessageJson } from "../../api/wire/schema";
 
@@ -16,11 +16,14 @@ export type IntentUpdateResult =
 
 export interface IntentStore {
   current(): ClusterIntent | undefined;
+  /** Treats the stored intent as `stopped` until the next one is accepted. Call this before it is applied. */
+  holdClosed(): void;
   /** Returns the rejection message if the latest intent was for another cluster. */
   clusterMismatch(): string | undefined;
   /**
    * Accepts the intent unless it is older, and resolves when it is on disk. A changed intent is passed to
-   * `onChange` before it is written, because it may be the remedy for a full disk.
+   * `onChange` before it is written, because it may be the remedy for a full disk. The exception is one that
+   * begins, commits or revokes a data swap, which must survive a crash before the member acts on it.
    * @throws if the write fails. Sending the intent again retries the write.
    */
   put(body: unknown, onChange?: (intent: ClusterIntent) => void): Promise<IntentUpdateResult>;
@@ -44,23 +47,35 @@ export async function openIntentStore(
     await writeIntentFile(file, intent);
     onDisk = intent;
   };
+  const enqueueWrite = (intent: ClusterIntent): Promise<void> =>
+    (writing = writing.catch(() => undefined).then(() => write(intent)));
+  let isRecordingSwap = false;
   return {
     current: () => current,
+    holdClosed: () => void (current &&= { ...current, stopped: true }),
     clusterMismatch: () => mismatchReason,
     async put(body, onChange = () => undefined) {
       const incoming = parseWireMessage(CLUSTER_INTENT_SCHEMA, body);
       if (typeof incoming === "string") return { accepted: false, status: 400, reason: incoming };
+      if (isRecordingSwap)
+        return {
+          accepted: false,
+          status: 409,
+          reason: "the agent is still storing the previous desired state",
+        };
       const decision = decideIntentUpdate(current, incoming);
       if (!decision.accepted) return decision;
-      mismatchReason = describeVolumeClusterMismatch(volumeClusterId(), incoming);
+      mismatchReason = describeVolumeClusterMismatch(volumeClusterId(), decision.intent, current);
       if (mismatchReason !== undefined) return { accepted: false, status: 409, reason: mismatchReason };
+      if (current?.pendingClusterId !== incoming.pendingClusterId) {
+        isRecordingSwap = true;
+        await enqueueWrite(decision.intent).finally(() => (isRecordingSwap = false));
+      }
       if (decision.changed) {
         current = decision.intent;
         onChange(current);
       }
-      const intent = current ?? decision.intent;
-      writing = writing.catch(() => undefined).then(() => write(intent));
-      await writing;
+      await enqueueWrite(current ?? decision.intent);
       return decision;
     },
   };
@@ -90,8 +105,27 @@ export function decideIntentUpdate(
     };
   const sameCluster = current?.clusterId === incoming.clusterId;
   const initialised = incoming.initialised || (sameCluster && current.initialised);
-  const intent = { ...incoming, initialised, ...(sameCluster && mergeMonotonicFields(current, incoming)) };
+  const revokedClusterIds = listRevokedClusterIds(current, incoming);
+  const intent = {
+    ...incoming,
+    initialised,
+    ...(sameCluster && mergeMonotonicFields(current, incoming)),
+    ...(revokedClusterIds.length > 0 && { revokedClusterIds }),
+  };
   return { accepted: true, changed: JSON.stringify(intent) !== JSON.stringify(current), intent };
+}
+
+/** A swap that is retried revokes an ID every minute. */
+const MAX_REVOKED_IDS = 64;
+
+/** A member cannot leave an uncommitted swap without revoking its ID, whichever MySQLCluster the intent is from. */
+function listRevokedClusterIds(
+  current: ClusterIntent | undefined,
+  incoming: ClusterIntent,
+): readonly string[] {
+  const { pendingClusterId, revokedClusterIds = [] } = current ?? {};
+  if (pendingClusterId === undefined || namesClusterId(incoming, pendingClusterId)) return revokedClusterIds;
+  return [...revokedClusterIds, pendingClusterId].slice(-MAX_REVOKED_IDS);
 }
 
 /** Returns the fields that a later intent for the same cluster cannot revert. */
@@ -116,14 +150,22 @@ function mergeGtidSets(a: GtidText | undefined, b: GtidText | undefined): GtidTe
 
 /**
  * Explains why an intent is not for this volume. Returns undefined if the volume is new, belongs to the
- * intent's cluster, or belongs to a cluster from which that cluster was recovered.
+ * intent's cluster, or belongs to a cluster from which that cluster was recovered. Until a swap is committed, the
+ * volume also belongs to the cluster that it had before.
  */
 export function describeVolumeClusterMismatch(
   volumeClusterId: string,
-  { clusterId, formerClusterIds }: Pick<ClusterIntent, "clusterId" | "formerClusterIds">,
+  { clusterId, formerClusterIds, pendingClusterId, revokedClusterIds = [] }: ClusterIntent,
+  current?: ClusterIntent,
 ): string | undefined {
-  if (volumeClusterId === "" || volumeClusterId === clusterId || formerClusterIds.includes(volumeClusterId))
-    return undefined;
+  const revoked = revokedClusterIds.find((id) => id === clusterId || id === pendingClusterId);
+  if (revoked !== undefined)
+    return `the volume has revoked cluster ID ${revoked}, because its restore was abandoned, and keeps the data of cluster ${volumeClusterId}`;
+  const ownIds = [
+    volumeClusterId,
+    ...(current?.pendingClusterId === volumeClusterId ? [current.clusterId] : []),
+  ];
+  if (ownIds.some((id) => id === "" || id === clusterId || formerClusterIds.includes(id))) return undefined;
   const remedy = "give the MySQLCluster the volume's cluster ID (docs/deletion.md), or delete the volume";
   return `the volume belongs to cluster ${volumeClusterId}, not to ${clusterId}: ${remedy}`;
 }
@@ -145,5 +187,5 @@ async function readIntent(file: string): Promise<ClusterIntent | undefined> {
 
 async function writeIntentFile(file: string, intent: ClusterIntent): Promise<void> {
   await mkdir(path.dirname(file), { recursive: true });
-  await replaceFileAtomically(file, JSON.stringify(intent), { durability: "content" });
+  await replaceFileAtomically(file, JSON.stringify(intent), { durability: "contentAndName" });
 }

@@ -20,6 +20,7 @@ import {
 } from "../../api/wire/recovery";
 import { parseWireMessage } from "../../api/wire/schema";
 import { type AgentLogger } from "../runtime/log";
+import type { EndpointSliceStore } from "../routing/publish/conditionalWrite";
 import { sleep } from "../runtime/sleep";
 import type { MemberSummary } from "../topology/member";
 import type { ReplicationTopology } from "../topology/topology";
@@ -102,6 +103,10 @@ export class QuorumRecoveryHandler {
    */
   private async assess(): Promise<Omit<QuorumRecoveryPlan, "token" | "clusterId"> | QuorumRecoveryRejection> {
     const { topology } = this.ports;
+    if (this.ports.getIntent()?.stopped === true)
+      return reject(
+        "the member is closed because of spec.stopped, a restore or an interrupted recovery: see the cluster's conditions",
+      );
     const { blocker, waitsForOthers, needsAllMembers = false } = topology.recovery.getSurvivorState();
     if (blocker !== undefined && !waitsForOthers) return reject(blocker.reason, blocker.code);
     const intended = (this.ports.getIntent()?.members ?? []).flatMap(({ name, role }) =>
@@ -154,6 +159,21 @@ export class QuorumRecoveryHandler {
       log.error({ error: getErrorMessage(error) }, "failed to write the recovery log to the volume"),
     );
   }
+}
+
+/**
+ * Checks at startup whether a recovery was interrupted before its commit point, which is the first write of the
+ * new ID to the primary's EndpointSlice. Nothing has fenced the other members then, so they may have resumed.
+ */
+export async function isRecoveryUncommitted(
+  { clusterId, formerClusterIds }: Pick<MemberSummary, "clusterId" | "formerClusterIds">,
+  intent: ClusterIntent | undefined,
+  slices: Pick<EndpointSliceStore, "read">,
+): Promise<boolean> {
+  if (intent === undefined || intent.stopped === true || !formerClusterIds.includes(intent.clusterId))
+    return false;
+  const slice = await slices.read("primary").catch(() => undefined);
+  return slice?.clusterId !== clusterId;
 }
 
 const PLAN_FIELDS = ["term", "lastTerm", "received", "reachable", "missing", "mayBeLost"] as const;

@@ -105,6 +105,7 @@ describe("restore request", () => {
     const post = (event: RaftEvent): void => void posted.push(event);
     handler = createInPlaceRestoreHandler({
       topology: createFakeRaftTopology(() => closed, { now: () => 0, post }),
+      getPendingClusterId: () => ID,
       paths,
       preserveAccounts: () => keep(),
       log: silentLog,
@@ -119,6 +120,16 @@ describe("restore request", () => {
     [{ step: "discard", what: "../replication" }, 'what must be prepared or former; got "../replication"'],
   ])("rejects %j with: %s", async (body, reason) => {
     expect(await handler.handle(body)).toEqual({ status: 400, reason });
+    expect(posted).toEqual([]);
+  });
+
+  test("rejects delayed requests from another swap", async () => {
+    const clusterId = ID.replace("2", "3");
+    expect(await handler.handle({ step: "swap", take: "prepared", clusterId })).toEqual({
+      status: 409,
+      reason: "shop-0 was not closed for this data swap",
+    });
+    expect(await handler.handle({ step: "discard", what: "former" })).toMatchObject({ status: 409 });
     expect(posted).toEqual([]);
   });
 

@@ -28,6 +28,8 @@ import {
 
 export interface InPlaceRestoreDependencies {
   readonly topology: Pick<ReplicationTopology, "member" | "getSwapReadiness" | "close">;
+  /** Returns the ID of the uncommitted swap in the intent on the volume. */
+  readonly getPendingClusterId: () => string | undefined;
   readonly paths: RestorePaths & LocalMysqldPaths;
   /** The current accounts carry over to the restored data. Defaults to reading the local mysqld. */
   readonly preserveAccounts?: typeof preserveLocalServerAccounts;
@@ -60,6 +62,9 @@ export function createInPlaceRestoreHandler(ports: InPlaceRestoreDependencies): 
       findInactiveDirectories(paths),
     );
     if (reason !== undefined) return { status: 409, reason };
+    // A delayed request must not revive a swap that has been abandoned.
+    if (ports.getPendingClusterId() !== request.clusterId)
+      return { status: 409, reason: `${getInstanceName(id)} was not closed for this data swap` };
     const accountsUpdate =
       request.follows === true ? deletePreservedAccounts(paths) : preserveAccounts(paths);
     const accountsError = await accountsUpdate.then(() => undefined, getErrorMessage);
@@ -77,6 +82,8 @@ export function createInPlaceRestoreHandler(ports: InPlaceRestoreDependencies): 
       const request = parseWireMessage(IN_PLACE_RESTORE_REQUEST_SCHEMA, body);
       if (typeof request === "string") return { status: 400, reason: request };
       if (request.step === "swap") return swap(request);
+      if (request.what === INACTIVE_DATA.previous && ports.getPendingClusterId() !== undefined)
+        return { status: 409, reason: "an uncommitted data swap still needs the data" };
       await deleteInactiveRestoreData(ports.paths, request.what);
       return { done: true };
     },

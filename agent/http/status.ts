@@ -42,6 +42,8 @@ export function buildMemberStatus(input: MemberStatusInput): MemberStatus {
     closed: report.closed,
     clusterId: clusterId === "" ? undefined : clusterId,
     formerClusterIds: formerClusterIds.length === 0 ? undefined : formerClusterIds,
+    pendingClusterId: input.intent?.pendingClusterId,
+    revokedClusterIds: input.intent?.revokedClusterIds,
     role: member.role,
     term: member.epoch,
     leader: member.knownLeaders[0],

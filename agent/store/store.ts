@@ -49,19 +49,20 @@ export async function openAgentStateStore(directory: string, instance: string): 
 }
 
 /**
- * Modifies a volume's state before the store is opened.
+ * Reads a volume's state before the store is opened.
  * @throws Error if there is no state, and in the same cases as `openAgentStateStore`.
  */
-export async function updateAgentStateFile(
-  directory: string,
-  change: (record: AgentStateRecord) => AgentStateRecord,
-): Promise<void> {
+export async function readAgentStateFile(directory: string): Promise<AgentStateRecord> {
   const found = await readRecord(directory);
   if (found === undefined) throw new Error(`${directory} has no state.json`);
-  await replaceFileAtomically(getStatePath(directory), formatAgentStateRecord(change(found)), {
+  return found;
+}
+
+/** Replaces a volume's state before the store is opened. */
+export const writeAgentStateFile = (directory: string, record: AgentStateRecord): Promise<void> =>
+  replaceFileAtomically(getStatePath(directory), formatAgentStateRecord(record), {
     durability: "contentAndName",
   });
-}
 
 const getStatePath = (directory: string): string => join(directory, "state.json");
 

@@ -76,6 +76,8 @@ export interface MySQLRestoreStatusSwap {
   readonly closedTime?: string;
   /** Time at which the instance was instructed to start the swap. */
   readonly orderedTime?: string;
+  /** Time by which the cluster had adopted the new ID. Deleting the MySQLRestore no longer cancels the swap. */
+  readonly committedTime?: string;
   /** Reason why the restored data is being discarded. */
   readonly failure?: string;
 }

@@ -56,6 +56,8 @@ export const ANNOTATION = {
   clusterId: "porpoise.dev/cluster-id",
   /** The cluster's IDs before quorum recoveries, oldest first, separated by commas. */
   formerClusterIds: "porpoise.dev/former-cluster-ids",
+  /** The IDs of the latest abandoned data swaps, which the cluster never adopts, separated by commas. */
+  revokedClusterIds: "porpoise.dev/revoked-cluster-ids",
   /** "true" on a MySQLCluster that has had a primary: never bootstrap it again, whatever its status says. */
   initialised: "porpoise.dev/initialised",
   /**

@@ -380,6 +380,8 @@ export type DatabaseSwapResult =
   | {
       /** A message for each view, trigger, routine or event that MySQL failed to recreate. */
       readonly refused: readonly string[];
+      /** After `giveUp`: the restored data is in use, so both sets of data were kept. */
+      readonly live?: true;
     }
   | { readonly error: string };
 

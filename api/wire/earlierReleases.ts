@@ -8,14 +8,10 @@
  * test/unit/released/messages.test.ts contains their messages and validators. Pure.
  */
 import type { MemberStatus, DynamicOptionsStatus } from "./memberStatus";
-import type { InPlaceRestoreResponse } from "./restore";
 
-/**
- * 0.1.0 does not report that elections are suspended, so an in-place restore would stop the cluster and never
- * proceed.
- */
-export const agentReportsClosedState = ({ closed }: Pick<MemberStatus, "closed">): boolean =>
-  closed !== undefined;
+/** Agents up to 0.5.0 serve swapped data without waiting for the commit, and cannot revoke or undo a swap. */
+export const agentAwaitsSwapCommit = ({ safetyLevel = 0 }: Pick<MemberStatus, "safetyLevel">): boolean =>
+  safetyLevel >= 3;
 
 /** 0.1.0 recognises unchanged accounts only by SHA-256, and would recreate all of them. */
 export const agentSupportsScrypt = (status: Pick<MemberStatus, "readsScrypt">): boolean =>
@@ -23,10 +19,6 @@ export const agentSupportsScrypt = (status: Pick<MemberStatus, "readsScrypt">): 
 
 /** 0.1.0 and 0.2.0 do not reset options that were removed from the spec. */
 export const agentResetsRemovedOptions = ({ takesBack }: DynamicOptionsStatus): boolean => takesBack === true;
-
-/** 0.2.0 swaps the accounts along with the data. */
-export const agentKeepsAccountsOnRestore = (response: InPlaceRestoreResponse): boolean =>
-  response.keepsAccounts === true;
 
 /** Agents before 0.4.0 silently skip every Group Replication option when they set options online. */
 export const agentSetsGroupOptions = ({ agentVersion = "" }: Pick<MemberStatus, "agentVersion">): boolean =>

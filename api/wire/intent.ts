@@ -111,6 +111,13 @@ export const CLUSTER_INTENT_SCHEMA = objectSchema({
   ),
   /** The cluster's IDs before quorum recoveries, oldest first. */
   formerClusterIds: listSchema(uuidSchema),
+  /**
+   * The ID that a data swap gives the cluster if it commits. It is sent with `stopped`. A later intent that does
+   * not name this ID revokes it. Since 0.6.0.
+   */
+  pendingClusterId: maybe(uuidSchema),
+  /** The pending IDs that were never committed, oldest first. Each agent maintains this list on its volume. */
+  revokedClusterIds: maybe(listSchema(uuidSchema)),
   /** True once the controller has seen the cluster with a primary: never bootstrap it again. */
   initialised: booleanSchema,
   timing: TIMING,
@@ -180,6 +187,12 @@ export const CLUSTER_INTENT_SCHEMA = objectSchema({
   onlineConfig: mapSchema(stringSchema),
 });
 export type ClusterIntent = InferMessage<typeof CLUSTER_INTENT_SCHEMA>;
+
+/** Whether a pending ID is still pending, or has been committed. Otherwise the intent revokes it. */
+export const namesClusterId = (
+  intent: Pick<ClusterIntent, "clusterId" | "formerClusterIds" | "pendingClusterId">,
+  id: string,
+): boolean => [intent.clusterId, intent.pendingClusterId, ...intent.formerClusterIds].includes(id);
 
 export const INTENT_RESPONSE_SCHEMA = objectSchema({
   /** The generation the agent now holds. */

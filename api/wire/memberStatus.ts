@@ -174,6 +174,9 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
    * The ids that the cluster had before recoveries from quorum loss, oldest first. Absent if there are none.
    */
   formerClusterIds: maybe(listSchema(stringSchema)),
+  /** These two come from the intent that is stored on the volume. Since 0.6.0. */
+  pendingClusterId: maybe(stringSchema),
+  revokedClusterIds: maybe(listSchema(stringSchema)),
   /** A role that a later release adds is read as "unknown". */
   role: fallback(enumSchema("primary", "replica", "learner", "witness", "unknown"), "unknown"),
   term: numberSchema,

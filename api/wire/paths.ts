@@ -17,6 +17,8 @@ export const POD_PATHS = {
   preparedNote: "/data/restore/prepared.json",
   /** The data from before an in-place restore, kept until the restore is concluded. */
   former: "/data/restore/former",
+  /** The restored data that a revert has replaced, kept until the revert is complete. */
+  undone: "/data/restore/undone",
   /** emptyDir: sockets, pid files. */
   run: "/run/mysqld",
   mysqlSocket: "/run/mysqld/mysqld.sock",

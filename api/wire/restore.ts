@@ -24,7 +24,7 @@ const inactiveData = enumSchema(INACTIVE_DATA.restored, INACTIVE_DATA.previous);
 
 /**
  * Swaps the data directory with an inactive one. The member then starts as the only member of cluster
- * `clusterId`. It is allowed only while the intent has `stopped` set.
+ * `clusterId`. That must be the intent's `pendingClusterId`, and the member stays closed until an intent commits it.
  */
 const RESTORE_SWAP = objectSchema({
   step: literal("swap"),
@@ -49,7 +49,7 @@ export type InPlaceRestoreRequest = InferMessage<typeof IN_PLACE_RESTORE_REQUEST
 export const IN_PLACE_RESTORE_RESPONSE_SCHEMA = objectSchema({
   /** False while the agent is restarting for the swap. Its status then reports the new cluster ID. */
   done: booleanSchema,
-  /** After a swap, the current accounts are applied to the new data (earlierReleases.ts). */
+  /** After a swap, the current accounts are applied to the new data. Controllers up to 0.5.0 expect this. */
   keepsAccounts: trueOrAbsentSchema,
 });
 export type InPlaceRestoreResponse = InferMessage<typeof IN_PLACE_RESTORE_RESPONSE_SCHEMA>;

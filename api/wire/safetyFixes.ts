@@ -16,6 +16,7 @@ const SAFETY_FIXES = [
     risk: "an external semi-synchronous replica that uses the members' replication account is never disconnected",
   },
   { level: 3, risk: "a failover while replicas have stopped appliers can discard the only intact copy" },
+  { level: 3, risk: "an abandoned in-place restore can later replace the live data with the backup" },
 ] as const;
 
 export const AGENT_SAFETY_LEVEL = Math.max(...SAFETY_FIXES.map(({ level }) => level));

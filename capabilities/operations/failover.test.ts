@@ -141,3 +141,26 @@ test("quorum recovery explains that the survivor may still reach the former pod 
     /volume of shop-0 is empty.*former pod is still running/,
   );
 });
+
+test("cancelling a recovery whose survivor has vanished says that it may have started", async () => {
+  loseMajority();
+  harness.agents.onRecover = () => keepOnlyMembers();
+  requestFailover({ acceptDataLoss: true });
+  await harness.reconcileTimes(2);
+  harness.cancel("help");
+  await harness.reconcile();
+  expect(harness.status("help").result).toMatch(/^Cancelled\. shop-1 may already have started the recovery/);
+});
+
+test("a survivor that returns with an uncommitted recovery is not adopted, and the status offers both choices", async () => {
+  const { clusterId = "" } = harness.cluster().status ?? {};
+  harness.agents.updateMember("shop-1", {
+    clusterId: "another",
+    formerClusterIds: [clusterId],
+    closed: true,
+    ready: false,
+  });
+  await harness.reconcileTimes(2);
+  expect(harness.cluster().status?.clusterId).toBe(clusterId);
+  expect(harness.condition("Stalled").message).toMatch(/delete volume data-shop-1-0 .*cluster-id=another /);
+});

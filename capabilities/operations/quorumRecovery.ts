@@ -60,9 +60,14 @@ export const quorumRecoveryProcedure: OperationProcedure<object, Recover> = {
     if (decision.finalOutcome || hasRecovered(situation)) return decision;
     return {
       steps: decision.steps,
-      finalOutcome: buildCancelledOutcome("Cancelled. No data was discarded."),
+      finalOutcome: buildCancelledOutcome(
+        `Cancelled.${describeUnconfirmedRecovery(situation) || " No data was discarded."}`,
+      ),
     };
   },
+  onTimeout: (situation, outcome) => ({
+    finalOutcome: { ...outcome, result: outcome.result + describeUnconfirmedRecovery(situation) },
+  }),
   applyEffect: recover,
 };
 
@@ -81,6 +86,14 @@ function getRecordedLoss(situation: OperationSituation): string | undefined {
   return phase === "Succeeded" ? message : undefined;
 }
 
+/** Returns sentences to append to a result if the survivor may have executed the request, and otherwise "". */
+function describeUnconfirmedRecovery(situation: OperationSituation): string {
+  const isUnchanged = findSurvivor(situation) !== undefined && !hasRecovered(situation);
+  if (isUnchanged || getRecordedLoss(situation) === undefined) return "";
+  const name = getSurvivorName(situation);
+  return ` ${name} may already have started the recovery, which can still replace the other members' data. To prevent that, delete the volume and pod of ${name}.`;
+}
+
 function decideNext(situation: OperationSituation): OperationDecision<Recover> {
   const { writer } = situation.members;
   const name = getSurvivorName(situation);
@@ -88,7 +101,7 @@ function decideNext(situation: OperationSituation): OperationDecision<Recover> {
   if (!hasRecovered(situation)) {
     if (writer) {
       const finalOutcome = buildRefusedOutcome(
-        `${writer.name} is already the primary, so no failover is needed. To change the primary, use a switchover.`,
+        `${writer.name} is already the primary, so no failover is needed. To change the primary, use a switchover.${describeUnconfirmedRecovery(situation)}`,
       );
       return { steps: buildSteps(["Skipped", "Skipped", "Skipped"], recordedLoss), finalOutcome };
     }
@@ -172,7 +185,9 @@ function retryOrFail(situation: OperationSituation, reason: string): OperationDe
     return { steps: currentSteps, waitsFor: `${name} to accept the quorum recovery: ${reason}` };
   return {
     steps: currentSteps,
-    finalOutcome: buildRefusedOutcome(`Cannot recover quorum from ${name}: ${reason}.`),
+    finalOutcome: buildRefusedOutcome(
+      `Cannot recover quorum from ${name}: ${reason}.${describeUnconfirmedRecovery(situation)}`,
+    ),
   };
 }
 

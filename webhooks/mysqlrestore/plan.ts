@@ -90,6 +90,17 @@ export function describeRestoreConclusion({
 
 /** Deleting an unconcluded restore orphans the previous data, so the plan says where it remains. */
 export function describeRestoreDeletion({ metadata, spec, status }: MySQLRestore): ValidationProblem[] {
+  const maySwap =
+    status?.phase === "Swapping" ||
+    (status?.phase === "Preparing" && status.restoredTo !== undefined) ||
+    (status?.phase === "AwaitingConclusion" && spec.conclude === "revert");
+  if (maySwap)
+    return [
+      createPlanEntry(
+        [],
+        `delete: ${metadata.name}; the data swap is cancelled unless it has been committed. An event reports which data is in use`,
+      ),
+    ];
   if (status?.phase !== "AwaitingConclusion") return [];
   const { instance = "" } = status;
   if (spec.into !== undefined)

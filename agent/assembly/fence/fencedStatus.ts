@@ -35,6 +35,8 @@ export function buildFencedStatus({ durable, intent, fence, ...facts }: FencedSt
     closed: intent?.stopped === true,
     clusterId: clusterId === "" ? undefined : clusterId,
     formerClusterIds: formerClusterIds.length === 0 ? undefined : [...formerClusterIds],
+    pendingClusterId: intent?.pendingClusterId,
+    revokedClusterIds: intent?.revokedClusterIds,
     role: "unknown",
     term,
     configuration: config,

@@ -24,10 +24,10 @@ export function deriveDesiredGroupCluster(
     readOnly: intent.readOnly === true,
     isRebuilding: intent.rebuilding?.includes(getInstanceName(durable.memberId)) === true,
   };
-  // After a recovery or in-place restore, the controller learns the new cluster ID only from its first
-  // primary.
+  // After a recovery, the controller learns the new cluster ID only from its first primary. After a data swap,
+  // `stopped` keeps the member closed until the swap is committed.
   if (durable.formerClusterIds.includes(clusterId)) {
-    const alone = { members: [getInstanceName(durable.memberId)], stopped: false, lastObservedGtids: "" };
+    const alone = { members: [getInstanceName(durable.memberId)], lastObservedGtids: "" };
     return { ...desired, ...alone, clusterId: durable.clusterId, formerClusterIds: durable.formerClusterIds };
   }
   // The members of the old cluster may still form a group, which must never open again.

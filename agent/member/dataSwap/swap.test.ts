@@ -12,6 +12,7 @@ import {
   chooseNextSwapStep,
   requestDataSwap,
   swapFileOperations,
+  undoRevokedDataSwap,
   type RestorePaths,
   type SwapFileOperations,
 } from "./swap";
@@ -56,11 +57,16 @@ function crashAtChange(at: number, when: "before" | "after"): SwapFileOperations
       await change(...args);
       if (changes === at) throw new Error("killed");
     };
-  const { move, remove, startNewCluster } = swapFileOperations;
-  return { move: withCrash(move), remove: withCrash(remove), startNewCluster: withCrash(startNewCluster) };
+  const { move, remove, write, writeState } = swapFileOperations;
+  return {
+    move: withCrash(move),
+    remove: withCrash(remove),
+    write: withCrash(write),
+    writeState: withCrash(writeState),
+  };
 }
 
-const CHANGES = 6;
+const CHANGES = 7;
 const kills = Array.from({ length: CHANGES }, (_, at) => at + 1).flatMap((at) =>
   (["before", "after"] as const).map((when) => ({ at, when })),
 );
@@ -108,6 +114,42 @@ describe.each(kills)("a swap that is killed $when change $at", ({ at, when }) =>
       expect(await finishPendingDataSwap(paths, endMysqld)).toBeUndefined();
     },
   );
+});
+
+const UNDO_CHANGES = 5;
+const stopMysqld = async (): Promise<void> => undefined;
+
+describe.each(kills.filter(({ at }) => at <= UNDO_CHANGES))(
+  "an undo that is killed $when change $at",
+  ({ at, when }) => {
+    test.each(["prepared", "former"] as const)("puts back what the %s data replaced", async (take) => {
+      writeDataDirectory(paths.datadir, "current");
+      writeDataDirectory(paths[`${take}Datadir`], "wanted");
+      const before = await openAgentStateStore(paths.agentState, "shop-0");
+      await requestDataSwap(paths, { take, clusterId: NEXT });
+      await finishPendingDataSwap(paths, stopMysqld);
+      const revokedClusterIds = [NEXT];
+      await expect(
+        undoRevokedDataSwap(paths, stopMysqld, { revokedClusterIds, files: crashAtChange(at, when) }),
+      ).rejects.toThrow("killed");
+      await undoRevokedDataSwap(paths, stopMysqld, { revokedClusterIds });
+      expect(readFileSync(join(paths.datadir, "auto.cnf"), "utf8")).toBe("current");
+      expect(readdirSync(dirname(paths.formerDatadir))).toEqual(take === "former" ? ["former"] : []);
+      const after = await openAgentStateStore(paths.agentState, "shop-0");
+      expect(after.durable).toEqual(before.durable);
+      expect(after.bootRecord).toEqual({ ...before.bootRecord, bootId: "unknown" });
+      expect(await undoRevokedDataSwap(paths, stopMysqld, { revokedClusterIds })).toBeUndefined();
+    });
+  },
+);
+
+test("does not undo a swap because another ID was revoked", async () => {
+  writeDataDirectory(paths.datadir, "current");
+  writeDataDirectory(paths.preparedDatadir, "wanted");
+  await requestDataSwap(paths, { take: "prepared", clusterId: NEXT });
+  await finishPendingDataSwap(paths, stopMysqld);
+  await undoRevokedDataSwap(paths, stopMysqld, { revokedClusterIds: ["another"] });
+  expect(readLabel(paths.datadir)).toBe("wanted");
 });
 
 test("the crash cases cover every change that a swap makes", async () => {

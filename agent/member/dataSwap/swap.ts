@@ -2,6 +2,7 @@
  * An in-place restore swaps the data directory with another on the same volume: either restored data or, for
  * a rollback, the previous data. The request is stored on the volume and executed before the agent reads
  * anything else there. The agent can therefore be killed at any point, and the next start resumes the swap.
+ * A swap whose cluster ID is revoked before the commit is undone in the same way.
  */
 import { existsSync, readFileSync } from "node:fs";
 import { mkdir, rename, rm } from "node:fs/promises";
@@ -9,12 +10,22 @@ import { dirname, join } from "node:path";
 import { replaceFileAtomically } from "../../../utils/replaceFile";
 import { INACTIVE_DATA, type InactiveData, type RestoreSwapRequest } from "../../../api/wire/restore";
 import { fsyncPath } from "../../../utils/fsyncPath";
-import { updateAgentStateFile } from "../../store/store";
-import { buildRecordAfterDataSwap } from "../../store/record";
+import { readAgentStateFile, writeAgentStateFile } from "../../store/store";
+import {
+  buildRecordAfterDataSwap,
+  formatAgentStateRecord,
+  parseAgentStateRecord,
+  type AgentStateRecord,
+} from "../../store/record";
 
 /** `order.json`, format 1. */
 export interface DataSwapRequest extends Pick<RestoreSwapRequest, "take" | "clusterId"> {
   readonly format: 1;
+}
+
+/** `undo-swap.json`: the latest swap, and the text of `state.json` from before it. */
+interface DataSwapUndoRecord extends DataSwapRequest {
+  readonly state: string;
 }
 
 export interface RestorePaths {
@@ -27,7 +38,8 @@ export interface RestorePaths {
   readonly formerDatadir: string;
 }
 
-const getSwapPaths = ({ preparedDatadir }: RestorePaths) => ({
+const getSwapPaths = ({ preparedDatadir, agentState }: RestorePaths) => ({
+  undo: join(agentState, "undo-swap.json"),
   order: join(dirname(preparedDatadir), "order.json"),
   /** Restored data that was rolled back. */
   undone: join(dirname(preparedDatadir), "undone"),
@@ -65,8 +77,8 @@ export function chooseNextSwapStep({
 export interface SwapFileOperations {
   move(from: string, to: string): Promise<void>;
   remove(path: string): Promise<void>;
-  /** Makes this member the only member of a new cluster with the given ID. */
-  startNewCluster(agentState: string, clusterId: string): Promise<void>;
+  write(path: string, text: string): Promise<void>;
+  writeState(agentState: string, record: AgentStateRecord): Promise<void>;
 }
 
 export const swapFileOperations: SwapFileOperations = {
@@ -78,13 +90,9 @@ export const swapFileOperations: SwapFileOperations = {
     await rm(path, { recursive: true, force: true });
     if (existsSync(dirname(path))) await fsyncPath(dirname(path));
   },
-  startNewCluster: (agentState, clusterId) =>
-    updateAgentStateFile(agentState, (record) => ensureNewClusterRecord(record, clusterId)),
+  write: (path, text) => replaceFileAtomically(path, text, { durability: "contentAndName" }),
+  writeState: writeAgentStateFile,
 };
-
-/** After an interrupted swap, the record may already have the new cluster ID. */
-const ensureNewClusterRecord = (record: Parameters<typeof buildRecordAfterDataSwap>[0], clusterId: string) =>
-  record.durable.clusterId === clusterId ? record : buildRecordAfterDataSwap(record, clusterId);
 
 /** Checks whether this particular swap is already pending, since the request may arrive twice. */
 export function isDataSwapPending(paths: RestorePaths, clusterId: string): boolean {
@@ -124,36 +132,76 @@ export async function finishPendingDataSwap(
     readonly afterMove?: (order: DataSwapRequest) => Promise<void>;
   } = {},
 ): Promise<DataSwapRequest | undefined> {
-  const { order, undone } = getSwapPaths(paths);
+  const { order, undo } = getSwapPaths(paths);
   if (!existsSync(order)) return undefined;
   const request = readSwapRequest(order);
   const { take, clusterId } = request;
-  const { datadir, preparedDatadir, preparedMarker, formerDatadir, agentState } = paths;
-  const [source, aside] =
-    take === INACTIVE_DATA.restored ? [preparedDatadir, formerDatadir] : [formerDatadir, undone];
+  const { datadir, preparedMarker, agentState } = paths;
+  const { source, aside } = getSwappedDirectories(paths, take);
   await stopMysqld();
-  const checkDirectories = (): SwapDirectoryPresence => ({
+  // The next GTIDs of this server UUID may already have been used and undone, so mysqld gets a new UUID.
+  await files.remove(join(source, "auto.cnf"));
+  await moveDirectories(files, { source, datadir, aside });
+  await afterMove?.(request);
+  const before = await readAgentStateFile(agentState);
+  // After an interrupted swap, the record may already have the new cluster ID.
+  if (before.durable.clusterId !== clusterId) {
+    const record: DataSwapUndoRecord = { ...request, state: formatAgentStateRecord(before) };
+    await files.write(undo, JSON.stringify(record));
+    await files.writeState(agentState, buildRecordAfterDataSwap(before, clusterId));
+  }
+  await files.remove(preparedMarker);
+  await files.remove(order);
+  return request;
+}
+
+/**
+ * Puts back the data and the state from before the latest swap, if its ID has been revoked. The member has
+ * accepted no write and cast no vote since then, so it returns to its cluster as if it had been down.
+ * @returns the ID of the swap, or undefined if there was nothing to undo.
+ * @throws Error from the file system, after which nothing else on the volume may be used.
+ */
+export async function undoRevokedDataSwap(
+  paths: RestorePaths,
+  stopMysqld: () => Promise<void>,
+  {
+    revokedClusterIds = [],
+    files = swapFileOperations,
+  }: { readonly revokedClusterIds?: readonly string[]; readonly files?: SwapFileOperations },
+): Promise<string | undefined> {
+  const { undo } = getSwapPaths(paths);
+  if (revokedClusterIds.length === 0 || !existsSync(undo)) return undefined;
+  const { take, clusterId, state } = JSON.parse(readFileSync(undo, "utf8")) as DataSwapUndoRecord;
+  if (!revokedClusterIds.includes(clusterId)) return undefined;
+  const { source, aside } = getSwappedDirectories(paths, take);
+  await stopMysqld();
+  await moveDirectories(files, { source: aside, datadir: paths.datadir, aside: source });
+  const { host, ...before } = parseAgentStateRecord(state);
+  // mysqld has run in this pod since, which hides whether the volume was remounted (protocol.md, Power loss).
+  const bootId = host.mayBeRunning ? "unknown" : host.bootId;
+  await files.writeState(paths.agentState, { ...before, host: { ...host, bootId } });
+  await files.remove(paths.preparedDatadir);
+  await files.remove(undo);
+  return clusterId;
+}
+
+const getSwappedDirectories = (paths: RestorePaths, take: InactiveData) =>
+  take === INACTIVE_DATA.restored
+    ? { source: paths.preparedDatadir, aside: paths.formerDatadir }
+    : { source: paths.formerDatadir, aside: getSwapPaths(paths).undone };
+
+/** Moves `datadir` to `aside` and `source` to `datadir`, or does what an interruption has left of that. */
+async function moveDirectories(
+  files: SwapFileOperations,
+  { source, datadir, aside }: Readonly<Record<"source" | "datadir" | "aside", string>>,
+): Promise<void> {
+  const step = chooseNextSwapStep({
     hasReplacement: existsSync(source),
     hasDatadir: existsSync(datadir),
     hasOldData: existsSync(aside),
   });
-  for (
-    let step = chooseNextSwapStep(checkDirectories());
-    step !== "startNewCluster";
-    step = chooseNextSwapStep(checkDirectories())
-  ) {
-    if (step === "setAside") await files.move(datadir, aside);
-    else {
-      // The next GTIDs of this server UUID may already have been used and undone, so mysqld gets a new UUID.
-      await files.remove(join(source, "auto.cnf"));
-      await files.move(source, datadir);
-    }
-  }
-  await afterMove?.(request);
-  await files.startNewCluster(agentState, clusterId);
-  await files.remove(preparedMarker);
-  await files.remove(order);
-  return request;
+  if (step === "setAside") await files.move(datadir, aside);
+  if (step !== "startNewCluster") await files.move(source, datadir);
 }
 
 export async function deleteInactiveRestoreData(paths: RestorePaths, data: InactiveData): Promise<void> {

@@ -47,8 +47,10 @@ export function onIntentReceived(
   input: RaftStepInput,
 ): RaftStepResult {
   const { clusterId, members, initialised, tuning, stopped, rebuildDiverged, restored, zones, lossy } = event;
-  // This intent predates a recovery that the controller does not know about yet.
-  if (state.durable.formerClusterIds.includes(clusterId)) return withoutActions({ ...state, tuning });
+  // This intent predates a recovery that the controller does not know about yet. After a data swap, it is
+  // `stopped` and keeps the member closed until the swap is committed.
+  if (state.durable.formerClusterIds.includes(clusterId) && stopped !== true)
+    return withoutActions({ ...state, tuning });
   const since = isEqualAsJson(members, state.intent?.members) ? state.intent?.since : input.now;
   const intent = {
     clusterId,

@@ -37,13 +37,16 @@ export function decideBackupJobAction(observation: BackupJobObservation): Backup
   if (jobState.kind === "failed")
     return giveUp(isPastDeadline ? "TimedOut" : "Error", interruption ?? jobState.cause);
   if (isPastDeadline) return giveUp("TimedOut", `The backup exceeded its deadline${describeWait(jobState)}.`);
-  // The copy may still finish while the data swap is in progress.
-  const lost =
-    (currentIdentity?.inPlaceRestore?.isSwapping ? undefined : interruption) ??
-    describeLostSource(observation);
+  // The copy may still finish until the data swap is committed.
+  const lost = (isSwapUncommitted(observation) ? undefined : interruption) ?? describeLostSource(observation);
   if (jobState.kind === "waiting")
     return lost !== undefined || isOutdated(observation) ? { kind: "restart" } : { kind: "continue" };
   return lost === undefined ? { kind: "continue" } : giveUp("Error", lost);
+}
+
+function isSwapUncommitted({ currentIdentity }: BackupJobObservation): boolean {
+  const { inPlaceRestore, clusterId } = currentIdentity ?? {};
+  return inPlaceRestore?.isSwapping === true && inPlaceRestore.clusterId !== clusterId;
 }
 
 const giveUp = (reason: BackupFailureReason, message: string): BackupJobAction => ({

@@ -1,5 +1,10 @@
 /** Runs the small Job that swaps restored databases in, or reverts, accepts or abandons them. */
-import { JOB_COMMAND, type DatabaseSwapConfig, type DatabaseSwapResult } from "../../../api/wire/backups";
+import {
+  JOB_COMMAND,
+  SWAP_STEP,
+  type DatabaseSwapConfig,
+  type DatabaseSwapResult,
+} from "../../../api/wire/backups";
 import { buildClusterLabels } from "../../../api/kinds/labels";
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import { deriveRestoreId } from "../../../api/wire/stagingDatabases";
@@ -21,7 +26,7 @@ type Step = DatabaseSwapConfig["step"];
 /** `cause` and `waitsFor` are for display only. */
 export type DatabaseSwapProgress =
   | { readonly kind: "inProgress"; readonly waitsFor: string }
-  | { readonly kind: "done"; readonly failedObjects: readonly string[] }
+  | { readonly kind: "done"; readonly failedObjects: readonly string[]; readonly isLive: boolean }
   | { readonly kind: "failed"; readonly cause: string };
 
 /** The Job waits up to a minute for a transaction and five minutes for a primary. */
@@ -37,7 +42,11 @@ const STEP_DESCRIPTIONS: Readonly<Record<Step, string>> = {
 
 const NO_STORE = { location: {} };
 
-const getStepJobRef = ({ name, namespace }: ReconcileContext, { metadata }: MySQLRestore, step: Step) => ({
+const getStepJobRef = (
+  { name, namespace }: Pick<ReconcileContext, "name" | "namespace">,
+  { metadata }: MySQLRestore,
+  step: Step,
+) => ({
   name: buildJobName({ name: `${step.toLowerCase()}-${metadata.name}`, uid: metadata.uid ?? "" }),
   namespace,
   labels: buildClusterLabels(name, "restore"),
@@ -90,8 +99,17 @@ export const removeDatabaseSwapJob = (
   step: Step,
 ): Promise<void> => removeJob(context.kube, getStepJobRef(context, restore, step));
 
+/** Ends the Jobs that would move tables, such as one that is waiting for a lock. */
+export async function stopDatabaseSwapJobs(
+  context: Pick<ReconcileContext, "kube" | "name" | "namespace">,
+  restore: MySQLRestore,
+): Promise<void> {
+  for (const step of [SWAP_STEP.swapIn, SWAP_STEP.revert])
+    await removeJob(context.kube, getStepJobRef(context, restore, step));
+}
+
 /** Returns undefined if the step has no Job. */
-export async function checkDatabaseSwapStep(
+async function checkDatabaseSwapStep(
   context: ReconcileContext,
   restore: MySQLRestore,
   step: Step,
@@ -104,7 +122,8 @@ export async function checkDatabaseSwapStep(
     jobRef,
     now,
   });
-  if (jobState.kind === "done") return { kind: "done", failedObjects: jobState.result.refused };
+  if (jobState.kind === "done")
+    return { kind: "done", failedObjects: jobState.result.refused, isLive: jobState.result.live === true };
   if (jobState.kind === "failed") {
     const createdMs = Date.parse(job.metadata.creationTimestamp ?? "") || 0;
     if (now.getTime() - createdMs > RETRY_DELAY_MS) await removeJob(kube, jobRef);

@@ -199,5 +199,33 @@ test("removes the restore's account when the cluster is deleted", async () => {
   expect(users()).toHaveLength(1);
   harness.kube.objects.delete("MySQLCluster retail/shop");
   await harness.reconcile();
-  expect([harness.describeRestore("back"), users()]).toEqual(["Failed: Cluster shop was deleted.", []]);
+  expect([harness.describeRestore("back"), users()]).toEqual([
+    expect.stringMatching(/^Failed: Cluster shop was deleted\. .* porpoise\.restore_00000001_served exists/),
+    [],
+  ]);
 });
+
+test.each([
+  ["swap", {}, "Reverted", "No data swap was committed"],
+  ["swap", { live: true }, "Accepted", "The restored data is in use"],
+  ["revert", { live: true }, "Accepted", "The restored data is in use"],
+  ["revert", {}, "Reverted", "The revert was committed"],
+] as const)(
+  "deletion ends a waiting %s, and reports the result %j",
+  async (step, result, reason, message) => {
+    await loadDatabases();
+    if (step === "revert") {
+      await finishJob({ refused: [] });
+      harness.changeRestore("back", { conclude: "revert" });
+      await harness.reconcile();
+      await markUsersReady();
+    }
+    harness.startJobs();
+    harness.changeRestore("back", {}, new Date(harness.nowMs).toISOString());
+    await harness.reconcile();
+    expect(jobs()).toEqual(["giveup-back-00000001"]);
+    await finishJob({ refused: [], ...result });
+    expect([harness.getRestore("back"), jobs(), users()]).toEqual([undefined, [], []]);
+    expect(harness.events(reason).join()).toContain(message);
+  },
+);

@@ -28,16 +28,16 @@ import { ensureFullStop } from "../jobs/progress";
 import { findScratchStorageClass, buildScratchVolume } from "../jobs/scratch";
 import { emitRecordEvent, writeRecordStatus } from "../../core/records/store";
 import type { ReconcileContext } from "../../core/reconciler/context";
-import { runDatabaseSwapStep, removeDatabaseSwapJob, checkDatabaseSwapStep } from "./databaseSwapJob";
+import { runDatabaseSwapStep, removeDatabaseSwapJob, stopDatabaseSwapJobs } from "./databaseSwapJob";
 import {
   emitRestoreWarnings,
   finishRestore,
-  listPreRestoreDatabases,
   recordRestoreWait,
   recordRestoreProgress,
   releaseDeletedRestore,
 } from "./report";
-import type { RestoreRecordStore } from "./kind";
+import { isRestoreInProgress, type RestoreRecordStore } from "./kind";
+import { inferLiveData, listPreRestoreDatabases, type LiveData } from "./outcome";
 import { ensureRestoreUser, mountRestoreUserSecret, deleteRestoreUser } from "./login";
 import { buildRestoreJobConfig, getRestoreJobOwner } from "../jobs/restoreJob";
 import { describeRestoreOrigin } from "./origin";
@@ -168,12 +168,11 @@ async function swapInDatabases(work: RestoreContext, restore: MySQLRestore): Pro
   await recordSwap(work, restore, progress.failedObjects);
 }
 
-/** Returns the updated restore. */
 async function recordSwap(
   { context, store }: RestoreContext,
   restore: MySQLRestore,
   failedObjects: readonly string[],
-): Promise<MySQLRestore> {
+): Promise<void> {
   const { restoredTo = "" } = restore.status ?? {};
   const origin = await describeRestoreOrigin(context, restore);
   const about = { preRestoreDatabases: listPreRestoreDatabases(restore).join(", "), failedObjects, origin };
@@ -189,7 +188,6 @@ async function recordSwap(
       : `${restored} into database ${into}. The live data is unchanged.`;
   await emitRecordEvent(store, written, "Succeeded", message);
   await removeDatabaseSwapJob(context, restore, SWAP_STEP.swapIn);
-  return written;
 }
 
 async function concludeDatabases({ context, store }: RestoreContext, restore: MySQLRestore): Promise<void> {
@@ -252,34 +250,28 @@ const isOverdue = ({ now }: ReconcileContext, since: string | undefined): boolea
   now.getTime() - Date.parse(since ?? "") > RESTORE_UNRESPONSIVE_TIMEOUT_MS;
 
 /**
- * Cleans up after a deleted restore. Databases in use stay in use, and those that were never swapped in are
- * dropped.
+ * Cleans up after a deleted restore. A swap or revert is cancelled unless its tables have moved. Databases in
+ * use stay in use, and restored databases that are not in use are dropped.
  */
 export async function cleanUpDeletedDatabaseRestore(
-  work: RestoreContext,
-  restore: MySQLRestore,
-): Promise<void> {
-  const { context, store } = work;
-  const { phase, startTime } = restore.status ?? {};
-  if (phase === "AwaitingConclusion" || startTime === undefined)
-    return removeLoginAndFinalizer(work, restore);
-  await removeRestoreJob(context, restore);
-  const taking = await checkDatabaseSwapStep(context, restore, SWAP_STEP.swapIn);
-  if (taking?.kind === "done")
-    return removeLoginAndFinalizer(work, await recordSwap(work, restore, taking.failedObjects));
-  const isOver = isOverdue(context, restore.metadata.deletionTimestamp);
-  if (taking?.kind === "inProgress" && !isOver) return;
-  const progress = await runDatabaseSwapStep(context, restore, SWAP_STEP.abandon);
-  if (progress.kind !== "done" && !isOver) return;
-  if (progress.kind === "done") await removeDatabaseSwapJob(context, restore, SWAP_STEP.abandon);
-  else await emitRecordEvent(store, restore, "Failed", describeLeftovers(restore));
-  await removeLoginAndFinalizer(work, restore);
-}
-
-async function removeLoginAndFinalizer(
   { context, store }: RestoreContext,
   restore: MySQLRestore,
 ): Promise<void> {
-  await deleteRestoreUser(context, restore);
-  await releaseDeletedRestore(store, restore);
+  const release = async (live: LiveData): Promise<void> => {
+    await deleteRestoreUser(context, restore);
+    await releaseDeletedRestore(store, restore, live);
+  };
+  const inferred = inferLiveData(restore, context.clusterId);
+  if (inferred === "restored" || !isRestoreInProgress(restore)) return release(inferred);
+  await stopDatabaseSwapJobs(context, restore);
+  await removeRestoreJob(context, restore);
+  const progress = await runDatabaseSwapStep(context, restore, SWAP_STEP.abandon);
+  if (progress.kind === "done") {
+    await removeDatabaseSwapJob(context, restore, SWAP_STEP.abandon);
+    if (progress.isLive) return release("restored");
+    return release(restore.spec.conclude === "revert" ? "reverted" : "previous");
+  }
+  if (!isOverdue(context, restore.metadata.deletionTimestamp)) return;
+  if (inferred === "previous") await emitRecordEvent(store, restore, "Failed", describeLeftovers(restore));
+  await release(inferred);
 }

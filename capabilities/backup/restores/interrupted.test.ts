@@ -155,12 +155,14 @@ const inPlace =
         if (order.startsWith("transfer")) harness.openMembers("shop-1");
         else if (order.startsWith("swap") && !isSwapped()) {
           expect([...members.values()].filter(({ role }) => role === "primary")).toEqual([]);
-          harness.completeDataSwap("shop-1");
+          harness.completeDataSwap("shop-1", { opens: false });
           effects.push(order);
         } else if (effects.at(-1) !== order) effects.push(order);
       }
       handled = harness.listAgentRequests.length;
       if (harness.isClosed() && !isSwapped()) harness.closeMembers();
+      if (!harness.isClosed() && isSwapped()) harness.openMembers("shop-1");
+      expect(harness.cluster().metadata.annotations?.[ANNOTATION.revokedClusterIds]).toBeUndefined();
     };
     harness.createRestore("back");
     arm();

@@ -2,7 +2,6 @@
  * Runs a cluster's in-place restores one at a time, as part of the cluster's reconcile. Each action is
  * recorded before it is taken, so that a restarted controller can resume.
  */
-import { agentKeepsAccountsOnRestore } from "../../../api/wire/earlierReleases";
 import { randomUUID } from "node:crypto";
 import {
   type InactiveData,
@@ -45,6 +44,10 @@ import {
   type RestoreRecordStore,
 } from "./kind";
 import { findStoreVolumeNodes } from "./storeAffinity";
+import { listRevokedClusterIds } from "../../core/cluster/lifecycle/identity";
+import { joinInstanceNames } from "../../core/reconciler/statusFacts";
+import { commitDataSwap, revokeDataSwap, revokeOrphanedDataSwap } from "./commit";
+import { describeRemainingData, inferLiveData } from "./outcome";
 import { describeRestoreOrigin } from "./origin";
 import { removeRestoreJob, resolveRestoreData, prepareRestoredData } from "./prepare";
 import {
@@ -54,13 +57,15 @@ import {
   buildSwapRequestedStatus,
   buildPreparedRestoreStatus,
   buildSwapCancelledStatus,
+  buildSwapCommittedStatus,
   buildInProgressRestoreStatus,
 } from "./status";
 import {
   decideStepBeforeDataSwap,
   decideStepDuringDataSwap,
-  isDataSwapRequested,
-  RESTORE_UNRESPONSIVE_TIMEOUT_MS,
+  describeAgentUpdateWait,
+  getPendingClusterId,
+  listOutdatedAgents,
   selectDataToSwapIn,
   type DataSwapInput,
   type DataSwapStep,
@@ -72,6 +77,7 @@ export async function reconcileRestores(
   context: ReconcileContext,
   dependencies: RestoreReconcilerDependencies,
 ): Promise<Partial<ObservedClusterState>> {
+  await revokeOrphanedDataSwap(context, dependencies.openRecords);
   const store = getRecordStoreFromContext(context, dependencies.openRecords);
   if (store === undefined) return {};
   const all = await readOpenRecords(store);
@@ -111,7 +117,7 @@ async function advanceRestore(work: RestoreContext, restore: MySQLRestore): Prom
         ? continuePreparing(work, restore)
         : executeSwapStep(work, restore, decideStepBeforeDataSwap(buildSwapInput(context, restore)));
     case "Swapping":
-      return executeSwapStep(work, restore, decideStepDuringDataSwap(buildSwapInput(context, restore)));
+      return continueSwap(work, restore);
     case "AwaitingConclusion":
       return conclude(work, restore);
     default:
@@ -133,6 +139,8 @@ async function startRestore(
   if ("waitsFor" in source) return recordRestoreWait(store, restore, source.waitsFor);
   if ("failure" in source) return finishRestore(store, restore, { phase: "Failed", message: source.failure });
   if (isDatabaseRestore(restore)) return startDatabaseRestore({ context, store }, restore);
+  const agentWait = describeAgentUpdateWait(context.members);
+  if (agentWait !== undefined) return recordRestoreWait(store, restore, agentWait);
   const nodes = await findStoreVolumeNodes(context, source.resolvedStore);
   const chosen = chooseRestoreInstance(context.members, nodes);
   if ("waitsFor" in chosen) return recordRestoreWait(store, restore, chosen.waitsFor);
@@ -185,6 +193,15 @@ async function conclude(work: RestoreContext, restore: MySQLRestore): Promise<vo
   return finishRestore(store, restore, { phase: "Accepted", message });
 }
 
+async function continueSwap(work: RestoreContext, stored: MySQLRestore): Promise<void> {
+  const { context, store } = work;
+  const isCommitted = getPendingClusterId(stored, context.clusterId) === undefined;
+  const restore = isCommitted
+    ? await writeRecordStatus(store, stored, buildSwapCommittedStatus(stored, context.now))
+    : stored;
+  return executeSwapStep(work, restore, decideStepDuringDataSwap(buildSwapInput(context, restore)));
+}
+
 async function executeSwapStep(
   work: RestoreContext,
   restore: MySQLRestore,
@@ -192,14 +209,7 @@ async function executeSwapStep(
 ): Promise<void> {
   const { context, store } = work;
   const { now } = context;
-  if (work.swapObservation && (step.action === "close" || step.action === "rollBack")) {
-    const { instance } = restore.status ?? {};
-    work.swapObservation.inPlaceRestore = {
-      name: restore.metadata.name,
-      isSwapping: true,
-      ...(instance !== undefined && { preRestoreDataOn: instance }),
-    };
-  }
+  if (step.action === "close" || step.action === "rollBack") observeClosure(work, restore);
   const write = (status: NonNullable<MySQLRestore["status"]>) => writeRecordStatus(store, restore, status);
   switch (step.action) {
     case "wait":
@@ -216,9 +226,33 @@ async function executeSwapStep(
       return void (await write(buildSwapCancelledStatus(restore, step.reason, now)));
     case "requestSwap":
       return requestSwap(work, await write(buildSwapRequestedStatus(restore, now)));
+    case "commit":
+      return commitDataSwap(context, step.clusterId);
+    case "abandon":
+      return abandonSwap(work, restore, step.reason);
     case "finish":
       return completeSwap(work, restore);
   }
+}
+
+function observeClosure({ swapObservation }: RestoreContext, { metadata, status }: MySQLRestore): void {
+  if (swapObservation)
+    swapObservation.inPlaceRestore = {
+      name: metadata.name,
+      isSwapping: true,
+      preRestoreDataOn: status?.instance,
+    };
+}
+
+async function abandonSwap(
+  { context, store }: RestoreContext,
+  restore: MySQLRestore,
+  reason: string,
+): Promise<void> {
+  await revokeDataSwap(context, restore.status?.swap?.clusterId ?? "");
+  const remaining = describeRemainingData(restore, inferLiveData(restore, context.clusterId));
+  const message = `Abandoned the data swap: ${ensureFullStop(reason)} ${remaining}`;
+  return finishRestore(store, restore, { phase: "Failed", message });
 }
 
 async function requestSwap({ context, store }: RestoreContext, restore: MySQLRestore): Promise<void> {
@@ -233,24 +267,11 @@ async function requestSwap({ context, store }: RestoreContext, restore: MySQLRes
   // The request may or may not have arrived, so it is repeated until the agent responds.
   if ("unreachable" in response)
     return recordRestoreWait(store, restore, `${instance} to swap its data: ${response.unreachable}`);
-  if (!("refusal" in response)) return warnIfAccountsWereRestored(store, restore, response);
-  // A member that has already swapped its data has a new cluster ID, so the cluster cannot simply reopen.
+  if (!("refusal" in response)) return;
+  // A rollback has nothing to reopen, because the restored data cannot be served.
   if (restore.status?.swap?.failure !== undefined)
     return recordRestoreWait(store, restore, `${instance} to swap its data back: ${response.refusal}`);
   await writeRecordStatus(store, restore, buildSwapCancelledStatus(restore, response.refusal, context.now));
-}
-
-async function warnIfAccountsWereRestored(
-  store: RestoreRecordStore,
-  restore: MySQLRestore,
-  response: InPlaceRestoreResponse,
-): Promise<void> {
-  if (agentKeepsAccountsOnRestore(response) || selectDataToSwapIn(restore) === INACTIVE_DATA.previous) return;
-  const { instance = "" } = restore.status ?? {};
-  const message =
-    `${instance} runs an agent from an earlier release, so accounts and passwords were also restored from the backup. ` +
-    "Check for accounts that no MySQLUser manages: SELECT user, host FROM mysql.user.";
-  await emitRecordEvent(store, restore, "Refused", message);
 }
 
 async function completeSwap({ context, store }: RestoreContext, restore: MySQLRestore): Promise<void> {
@@ -319,27 +340,31 @@ async function sendToAgent(
     .catch((error: unknown) => ({ unreachable: `its agent did not respond (${getErrorMessage(error)})` }));
 }
 
-/**
- * Cleans up after a deleted restore. A swap in progress is completed first, because a partial swap is
- * unusable.
- */
+/** Cleans up after a deleted restore, and abandons its swap unless that is committed. */
 async function cleanUpDeletedRestore(
   { context, store, dependencies }: RestoreContext,
   restore: MySQLRestore,
 ): Promise<void> {
   if (isDatabaseRestore(restore)) return cleanUpDeletedDatabaseRestore({ context, store }, restore);
-  const { phase, swap } = restore.status ?? {};
-  const { instance = "" } = restore.status ?? {};
-  const own = context.observed.instances?.find(({ name }) => name === instance)?.member;
-  const sinceMs = context.now.getTime() - Date.parse(swap?.orderedTime ?? "");
-  const isLost = own === undefined && sinceMs > RESTORE_UNRESPONSIVE_TIMEOUT_MS;
-  if (isDataSwapRequested(restore, context.clusterId) && !isLost)
-    return advanceRestore({ context, store, dependencies }, restore);
-  if (phase === "Preparing" || phase === "Replaying") {
+  const { instance, swap } = restore.status ?? {};
+  const pendingId = getPendingClusterId(restore, context.clusterId);
+  const outdated = listOutdatedAgents(context.members);
+  // An earlier release has ordered this swap, and its agents can neither undo nor revoke it.
+  if (pendingId !== undefined && swap?.orderedTime !== undefined && outdated.length > 0)
+    return context.members.statuses.some(({ name }) => name === instance)
+      ? advanceRestore({ context, store, dependencies }, restore)
+      : recordRestoreWait(
+          store,
+          restore,
+          `${instance} to respond. To abandon the swap, delete the pods of ${joinInstanceNames(outdated)}, whose agents are too old to revoke it`,
+        );
+  if (pendingId !== undefined) await revokeDataSwap(context, pendingId);
+  const live = inferLiveData(restore, context.clusterId);
+  if (live === "previous" && isRestoreInProgress(restore)) {
     await removeRestoreJob(context, restore);
     await discardData(context, restore, INACTIVE_DATA.restored);
   }
-  await releaseDeletedRestore(store, restore);
+  await releaseDeletedRestore(store, restore, live);
 }
 
 /**
@@ -357,5 +382,13 @@ function buildSwapInput(context: ReconcileContext, restore: MySQLRestore): DataS
     context,
     selectDataToSwapIn(restore) === INACTIVE_DATA.previous,
   );
-  return { restore, clusterId, instances, members, now, blockingActivity };
+  return {
+    restore,
+    clusterId,
+    revokedClusterIds: listRevokedClusterIds(context.cluster, members.statuses),
+    instances,
+    members,
+    now,
+    blockingActivity,
+  };
 }

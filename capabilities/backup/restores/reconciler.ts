@@ -14,6 +14,9 @@ import type {
   SuspendedClusterDependencies,
 } from "../../core/reconciler/reconciler";
 import { REQUEUE_BUSY_MS, REQUEUE_BLOCKED_MS } from "../../core/reconciler/requeueDelays";
+import { ANNOTATION } from "../../../api/kinds/labels";
+import { stopDatabaseSwapJobs } from "./databaseSwapJob";
+import { describeRemainingData, inferLiveData, type LiveData } from "./outcome";
 import { isDatabaseRestore } from "./databases";
 import { finishRestore, recordRestoreWait, releaseDeletedRestore } from "./report";
 import {
@@ -28,7 +31,7 @@ import {
 import { deleteRestoreUser } from "./login";
 import { BACKUP_JOB_PERMISSIONS } from "../jobs/permissions";
 import { reconcileRestores } from "./reconcile";
-import { isClosedForDataSwap, isDataSwapRequested } from "./swap";
+import { getPendingClusterId } from "./swap";
 
 export const createOpenRestoreIndex = (
   allowsNamespace?: (cluster: string, namespace: string) => boolean,
@@ -43,16 +46,14 @@ export const createDataSwapReconciler = (dependencies: RestoreReconcilerDependen
     const restore = (await readOpenRecords(store)).find(isRestoreInProgress);
     if (!restore) return {};
     const { instance, swap } = restore.status ?? {};
-    const isSwapping = (isRestoreAwaitingCleanup(restore) ? isDataSwapRequested : isClosedForDataSwap)(
-      restore,
-      context.clusterId,
-    );
+    const isSwapping = restore.status?.phase === "Swapping";
     const follows = restore.spec.followed === true && { isFromSource: true as const };
     const kept = instance !== undefined && { preRestoreDataOn: instance };
     return {
       inPlaceRestore: {
         name: restore.metadata.name,
         isSwapping,
+        pendingClusterId: getPendingClusterId(restore, context.clusterId),
         clusterId: swap?.clusterId,
         conclusion: getConclusion(restore),
         ...kept,
@@ -86,19 +87,28 @@ async function handleSuspendedCluster(
   const { key, cluster, waitsFor } = suspended;
   const { kube } = controller;
   const [namespace = "", name = ""] = key.split("/");
-  const message = `Cluster ${name} was deleted.`;
+  const clusterId = cluster?.metadata.annotations?.[ANNOTATION.clusterId];
   const isGone = (restore: MySQLRestore): boolean =>
     waitsFor === undefined || (!cluster && isRestoreInProgress(restore));
   for (const restore of await readOpenRecords(store)) {
-    if (isDatabaseRestore(restore) && (isRestoreAwaitingCleanup(restore) || isGone(restore)))
+    if (isDatabaseRestore(restore) && (isRestoreAwaitingCleanup(restore) || isGone(restore))) {
+      await stopDatabaseSwapJobs({ kube, name, namespace }, restore);
       await deleteRestoreUser({ kube, namespace }, restore);
-    if (isRestoreAwaitingCleanup(restore)) await releaseDeletedRestore(store, restore);
+    }
+    const live = inferLiveData(restore, clusterId);
+    const message = `Cluster ${name} was deleted.${describeRetainedVolumes(restore, live)}`;
+    if (isRestoreAwaitingCleanup(restore)) await releaseDeletedRestore(store, restore, live);
     else if (isGone(restore))
       await finishRestore(store, restore, { phase: "Failed", reason: "ClusterMissing", message });
     else await recordRestoreWait(store, restore, `${waitsFor ?? ""}${describeWriteOutage(restore)}`);
   }
   return waitsFor === undefined ? undefined : REQUEUE_BLOCKED_MS;
 }
+
+const describeRetainedVolumes = (restore: MySQLRestore, live: LiveData): string =>
+  isRestoreInProgress(restore)
+    ? ` The following applies if its volumes are retained. ${describeRemainingData(restore, live)}`
+    : "";
 
 const describeWriteOutage = ({ status }: MySQLRestore): string =>
   status?.phase === "Swapping"

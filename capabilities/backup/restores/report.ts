@@ -1,11 +1,9 @@
 /** Writes the status and events of an in-place restore. */
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
-import { describeRestoredCopies } from "../../../api/plan/restoreScope";
-import { POD_PATHS } from "../../../api/wire/paths";
-import { buildStagingDatabaseName, deriveRestoreId } from "../../../api/wire/stagingDatabases";
 import { hasBlockerMessageChanged } from "../jobs/podBlockers";
 import { emitRecordEvent, removeRecordFinalizer, writeRecordStatus } from "../../core/records/store";
-import { getConclusion, type RestoreRecordStore } from "./kind";
+import { getConclusion, isRestoreInProgress, type RestoreRecordStore } from "./kind";
+import { describeRemainingData, type LiveData } from "./outcome";
 import type { RestorePreparationState } from "./prepare";
 import {
   buildFinishedRestoreStatus,
@@ -64,34 +62,20 @@ export async function finishRestore(
   store.openRecords.forget(store.cluster, { namespace, name });
 }
 
-/**
- * Removes a deleted restore's finalizer. If it was not concluded, the pre-restore data is kept and an event
- * says where.
- */
-export async function releaseDeletedRestore(store: RestoreRecordStore, restore: MySQLRestore): Promise<void> {
-  const { phase } = restore.status ?? {};
-  if (phase === "AwaitingConclusion" || phase === "Swapping") {
-    const message = `The MySQLRestore was deleted before spec.conclude was set. ${describeRetainedData(restore)}`;
-    await emitRecordEvent(store, restore, "Accepted", message);
+/** Removes a deleted restore's finalizer. If it was not concluded, an event says which data is in use. */
+export async function releaseDeletedRestore(
+  store: RestoreRecordStore,
+  restore: MySQLRestore,
+  live: LiveData,
+): Promise<void> {
+  if (isRestoreInProgress(restore)) {
+    const message = `The MySQLRestore was deleted before it was concluded. ${describeRemainingData(restore, live)}`;
+    const reason = (
+      { restored: "Accepted", previous: "Reverted", reverted: "Reverted", unknown: "Failed" } as const
+    )[live];
+    await emitRecordEvent(store, restore, reason, message);
   }
   await removeRecordFinalizer(store.kube, restore);
   const { namespace, name } = restore.metadata;
   store.openRecords.forget(store.cluster, { namespace, name });
 }
-
-function describeRetainedData(restore: MySQLRestore): string {
-  const { instance = "" } = restore.status ?? {};
-  const former = listPreRestoreDatabases(restore);
-  if (restore.spec.into !== undefined)
-    return `Porpoise has kept ${describeRestoredCopies(restore.spec)}. You can drop the empty databases whose names contain ${deriveRestoreId(restore.metadata.uid ?? "")}.`;
-  if (former.length > 0)
-    return `The pre-restore data remains in ${former.join(", ")}. When you no longer need it, remove it with DROP DATABASE.`;
-  const remove = `kubectl exec ${instance}-0 -c mysql -- rm -r ${POD_PATHS.former}`;
-  return `The pre-restore data remains on ${instance} in ${POD_PATHS.former}. When you no longer need it, run: ${remove}`;
-}
-
-/** Returns the databases that hold the pre-restore data after a restore of individual databases or tables. */
-export const listPreRestoreDatabases = ({ metadata, spec }: MySQLRestore): readonly string[] =>
-  [...new Set(spec.databases ?? spec.tables?.map(({ database }) => database))].map((name) =>
-    buildStagingDatabaseName(deriveRestoreId(metadata.uid ?? ""), "former", name),
-  );

@@ -168,15 +168,13 @@ describe("swapping in restored data", () => {
     expect(harness.condition("Available").message).toBe(
       "The cluster is unavailable while MySQLRestore back swaps the data.",
     );
-    expect(harness.events("Refused").join()).toMatch(
-      /^shop-1 runs an agent from an earlier release, so accounts and/,
-    );
-    harness.completeDataSwap("shop-1");
+    harness.completeDataSwap("shop-1", { opens: false });
     await harness.reconcile();
     expect(harness.cluster().metadata.annotations?.["porpoise.dev/cluster-id"]).toBe(
       harness.getRestore("back").status?.swap?.clusterId,
     );
     expect(harness.events("Recovered")).toEqual([]);
+    harness.openMembers("shop-1");
     await harness.reconcile();
     expect(harness.isClosed()).toBe(false);
     expect(harness.describeRestore("back")).toMatch(
@@ -206,15 +204,14 @@ describe("swapping in restored data", () => {
     expect(harness.describeBackup("nightly")).toMatch(/^Pending: Waiting for MySQLRestore back/);
   });
 
-  test("waits until every agent is recent enough to report that it is closed", async () => {
+  test("waits until every agent is recent enough to wait for the commit", async () => {
     await prepareRestore();
     harness.openMembers("shop-1");
-    const { closed: _closed, ...old } = harness.agents.members.get("shop-2")!;
-    harness.agents.members.set("shop-2", old);
+    harness.agents.updateMember("shop-2", { safetyLevel: 2 });
     await harness.reconcileTimes(2);
     expect([harness.isClosed(), harness.describeRestore("back")]).toEqual([
       false,
-      "Preparing: Waiting for shop-2 to be upgraded to the current agent version.",
+      expect.stringMatching(/^Preparing: Waiting for a newer agent on shop-2, .* spec.update.agent: now/),
     ]);
   });
 
@@ -302,11 +299,14 @@ describe("swapping in restored data", () => {
     harness.agents.restoreResponse = { done: false };
     await harness.reconcile();
     harness.completeDataSwap("shop-1", { opens: false });
-    await harness.reconcile();
+    harness.agents.updateMember("shop-1", { executed: "" });
+    await harness.reconcileTimes(2);
     expect(harness.describeRestore("back")).toMatch(/Waiting for shop-1 to start serving/);
     expect(harness.condition("Stalled").status).toBe("False");
     harness.nowMs += 600_000;
     await harness.reconcileTimes(2);
+    harness.closeMembers();
+    await harness.reconcile();
     expect(harness.listAgentRequests.at(-1)).toBe("swap former of shop-1");
     harness.completeDataSwap("shop-1");
     harness.agents.restoreResponse = { done: true };
@@ -441,12 +441,6 @@ describe("concluding an in-place restore", () => {
       "The pre-restore data remains on shop-1 in /data/restore/former",
     );
   });
-});
-
-test("emits no warning about accounts when the agent preserves them", async () => {
-  harness.agents.restoreResponse = { done: true, keepsAccounts: true };
-  await prepareAndSwap();
-  expect(harness.events("Refused")).toEqual([]);
 });
 
 test("deleting a restore during preparation removes its Job, its data and its finalizer", async () => {

@@ -113,6 +113,12 @@ export const buildSwapRequestedStatus = ({ status = {} }: MySQLRestore, now: Dat
   swap: { ...status.swap, orderedTime: status.swap?.orderedTime ?? formatRfc3339(now) },
 });
 
+/** Reports the commit, which is recorded on the cluster (commit.ts). */
+export const buildSwapCommittedStatus = ({ status = {} }: MySQLRestore, now: Date): MySQLRestoreStatus => ({
+  ...status,
+  swap: { ...status.swap, committedTime: status.swap?.committedTime ?? formatRfc3339(now) },
+});
+
 /** The cluster resumes with its current data. The time of the attempt is kept to delay the next one. */
 export function buildSwapCancelledStatus(restore: MySQLRestore, why: string, now: Date): MySQLRestoreStatus {
   const isRevert = restore.spec.conclude === "revert";

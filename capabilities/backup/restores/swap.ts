@@ -3,11 +3,11 @@
  * which means that it has no primary: a member with the old data would accept writes that are about to be
  * lost. Pure.
  */
-import { agentReportsClosedState } from "../../../api/wire/earlierReleases";
+import { agentAwaitsSwapCommit } from "../../../api/wire/earlierReleases";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import type { ObservedInstance } from "../../core/cluster/instance";
-import { reportsPrimaryRole } from "../../core/cluster/members/leadership";
+import { isWritablePrimary, reportsPrimaryRole } from "../../core/cluster/members/leadership";
 import type { ClusterMembers } from "../../core/cluster/members/members";
 import { type InactiveData, INACTIVE_DATA } from "../../../api/wire/restore";
 import { joinInstanceNames } from "../../core/reconciler/statusFacts";
@@ -16,6 +16,7 @@ export interface DataSwapInput {
   readonly restore: MySQLRestore;
   /** The cluster's current ID. */
   readonly clusterId: string;
+  readonly revokedClusterIds: readonly string[];
   readonly instances: readonly ObservedInstance[];
   readonly members: ClusterMembers;
   /** A `waitsFor` phrase for an activity that must finish first. */
@@ -31,6 +32,10 @@ export type DataSwapStep =
   /** Allow no primary from now on. */
   | { readonly action: "close" }
   | { readonly action: "requestSwap" }
+  /** Give the cluster the new ID (commit.ts). */
+  | { readonly action: "commit"; readonly clusterId: string }
+  /** Resume with the current data and end the restore. */
+  | { readonly action: "abandon"; readonly reason: string }
   /** Resume with the current data and retry later. */
   | { readonly action: "reopen"; readonly reason: string }
   /** Swap the pre-restore data back in, because the member cannot serve the restored data. */
@@ -41,10 +46,7 @@ export type DataSwapStep =
 /** Kept short because clients are blocked meanwhile. */
 const CLOSE_TIMEOUT_MS = 30_000;
 const RETRY_DELAY_MS = 60_000;
-/**
- * A member that is unresponsive for this long after the swap request may be lost. Only the user can confirm
- * that.
- */
+/** A member or a cluster that is unresponsive for this long may be lost. */
 export const RESTORE_UNRESPONSIVE_TIMEOUT_MS = 300_000;
 /** Allows for crash recovery and an election. A longer outage is not transient. */
 const OPEN_TIMEOUT_MS = 600_000;
@@ -55,16 +57,27 @@ export const selectDataToSwapIn = ({ spec, status }: MySQLRestore): InactiveData
     ? INACTIVE_DATA.previous
     : INACTIVE_DATA.restored;
 
-/** Returns whether the members must be told that none of them may become the primary. */
-export const isClosedForDataSwap = ({ status }: MySQLRestore, clusterId: string): boolean =>
-  status?.phase === "Swapping" && status.swap?.clusterId !== clusterId;
+/** Returns the ID of a swap that has begun and is not committed. Meanwhile no member may become the primary. */
+export function getPendingClusterId(
+  { status }: MySQLRestore,
+  clusterId: string | undefined,
+): string | undefined {
+  const { phase, swap = {} } = status ?? {};
+  const isCommitted = swap.committedTime !== undefined || swap.clusterId === clusterId;
+  return phase === "Swapping" && !isCommitted ? swap.clusterId : undefined;
+}
 
-/**
- * Returns whether the swap request may have arrived. The cluster must then stay closed until the member
- * confirms the swap, even if the restore is deleted.
- */
-export const isDataSwapRequested = (restore: MySQLRestore, clusterId: string): boolean =>
-  isClosedForDataSwap(restore, clusterId) && restore.status?.swap?.orderedTime !== undefined;
+export const listOutdatedAgents = ({ electable }: ClusterMembers): readonly ObservedInstance[] =>
+  electable.filter(({ member }) => member !== undefined && !agentAwaitsSwapCommit(member));
+
+export function describeAgentUpdateWait(members: ClusterMembers): string | undefined {
+  const outdated = listOutdatedAgents(members);
+  if (outdated.length === 0) return undefined;
+  return (
+    `a newer agent on ${joinInstanceNames(outdated)}, because an interrupted data swap can lose data with agents up to 0.5.0. ` +
+    "Set spec.update.agent: now on the cluster, which does not restart MySQL"
+  );
+}
 
 /** Closes the cluster only when every electable member responds, so that the downtime lasts only seconds. */
 export function decideStepBeforeDataSwap(situation: DataSwapInput): DataSwapStep {
@@ -81,8 +94,8 @@ export function decideStepBeforeDataSwap(situation: DataSwapInput): DataSwapStep
     return wait(
       `${joinInstanceNames(silent)} to respond, because every instance must acknowledge the data swap`,
     );
-  const old = electable.filter(({ member }) => member === undefined || !agentReportsClosedState(member));
-  if (old.length > 0) return wait(`${joinInstanceNames(old)} to be upgraded to the current agent version`);
+  const agentWait = describeAgentUpdateWait(members);
+  if (agentWait !== undefined) return wait(agentWait);
   if (selectDataToSwapIn(restore) === INACTIVE_DATA.previous) return { action: "close" };
   if (leader === undefined) return wait("a primary");
   return leader.name === instance ? { action: "close" } : { action: "transfer", from: leader.name };
@@ -90,55 +103,75 @@ export function decideStepBeforeDataSwap(situation: DataSwapInput): DataSwapStep
 
 /** Applies from when the cluster is closed until it serves the swapped data. */
 export function decideStepDuringDataSwap(situation: DataSwapInput): DataSwapStep {
-  const { restore, clusterId, instances, members } = situation;
+  const { restore, clusterId, revokedClusterIds, instances } = situation;
   const { instance = "", swap = {} } = restore.status ?? {};
   const restoringMember = instances.find(({ name }) => name === instance)?.member;
-  if (clusterId === swap.clusterId)
-    return members.leader
-      ? { action: "finish" }
-      : wait(`${instance} to start serving: ${restoringMember?.phase ?? "its agent is not responding"}`);
-  if (restoringMember && restoringMember.clusterId === swap.clusterId)
-    return decideWhileOpening(situation, restoringMember);
+  const pendingId = getPendingClusterId(restore, clusterId);
+  if (pendingId === undefined) return decideAfterCommit(situation, restoringMember);
+  if (revokedClusterIds.includes(pendingId)) {
+    const action = swap.orderedTime === undefined && swap.failure === undefined ? "reopen" : "abandon";
+    return { action, reason: `cluster ID ${pendingId} was revoked` };
+  }
+  if (restoringMember?.clusterId === pendingId) return decideCommit(situation, restoringMember, pendingId);
   if (swap.orderedTime === undefined) return decideWhileClosing(situation);
   // The member may have received the request, so no other member may become the primary until it responds.
-  return restoringMember ? { action: "requestSwap" } : wait(describeUnresponsiveMember(situation, instance));
+  return restoringMember
+    ? { action: "requestSwap" }
+    : wait(`${instance} to respond after the data swap request. ${ABANDON_ADVICE}`);
 }
 
-/** The member is always briefly unavailable during a swap, so the remedy appears only after a timeout. */
-function describeUnresponsiveMember({ restore, now }: DataSwapInput, instance: string): string {
-  const sinceMs = now.getTime() - Date.parse(restore.status?.swap?.orderedTime ?? "");
-  const awaited = `${instance} to respond after the data swap request`;
-  if (sinceMs < RESTORE_UNRESPONSIVE_TIMEOUT_MS) return awaited;
-  return `${awaited}. If its volume is lost, delete the MySQLRestore so that the other members resume with the pre-restore data`;
-}
+const ABANDON_ADVICE = "To abandon the swap and resume with the data from before it, delete the MySQLRestore";
 
-function decideWhileClosing({ restore, members, clusterId, now }: DataSwapInput): DataSwapStep {
-  const open = members.electable.filter(({ member }) => !hasAcknowledgedClosure(member, clusterId));
+function decideWhileClosing({ restore, members, now }: DataSwapInput): DataSwapStep {
+  const { swap = {} } = restore.status ?? {};
+  const open = members.electable.filter(({ member }) => !hasAcknowledgedClosure(member, swap.clusterId));
   if (open.length === 0) return { action: "requestSwap" };
-  const sinceMs = now.getTime() - Date.parse(restore.status?.swap?.closedTime ?? "");
+  const sinceMs = now.getTime() - Date.parse(swap.closedTime ?? "");
   const reason = `${joinInstanceNames(open)} did not stop serving within ${CLOSE_TIMEOUT_MS / 1_000} seconds`;
-  // A member that has already swapped its data has a new cluster ID, so only another swap can undo that.
-  const canReopen = restore.status?.swap?.failure === undefined;
-  return canReopen && sinceMs > CLOSE_TIMEOUT_MS
+  // A rollback has nothing to reopen, because the restored data cannot be served.
+  return swap.failure === undefined && sinceMs > CLOSE_TIMEOUT_MS
     ? { action: "reopen", reason }
     : wait(`${joinInstanceNames(open)} to stop serving for the data swap`);
 }
 
-/** A member with a different cluster ID, from an earlier swap, cannot become the others' primary. */
-const hasAcknowledgedClosure = (member: MemberStatus | undefined, clusterId: string): boolean =>
-  member !== undefined &&
-  !reportsPrimaryRole(member) &&
-  (member.closed === true || member.clusterId !== clusterId);
+/** With the pending ID on its volume, the member cannot reopen without committing or revoking that ID. */
+const hasAcknowledgedClosure = (member: MemberStatus | undefined, pendingId: string | undefined): boolean =>
+  member?.closed === true && !reportsPrimaryRole(member) && member.pendingClusterId === pendingId;
 
-/** The member has swapped its data and is the only member of the new cluster. */
-function decideWhileOpening(
+/** The member has swapped its data. The others keep theirs until mysqld has shown that it can use the new data. */
+function decideCommit(situation: DataSwapInput, member: MemberStatus, clusterId: string): DataSwapStep {
+  // An agent up to 0.5.0 opens by itself, and its ID is then adopted like that of a recovery.
+  if (member.mysqld === "running" && !isWritablePrimary(member)) return { action: "commit", clusterId };
+  const reason = describeOpenTimeout(situation, member, situation.restore.status?.swap?.orderedTime);
+  return reason === undefined || !agentAwaitsSwapCommit(member) || isWritablePrimary(member)
+    ? wait(`${member.name} to start serving: ${member.cause ?? member.phase}. ${ABANDON_ADVICE}`)
+    : { action: "abandon", reason };
+}
+
+function decideAfterCommit(situation: DataSwapInput, member: MemberStatus | undefined): DataSwapStep {
+  const { restore, members, clusterId } = situation;
+  const { instance = "", swap } = restore.status ?? {};
+  if (members.leader) return { action: "finish" };
+  if (!member)
+    return wait(
+      `${instance} to start serving: its agent is not responding. The swap is committed. If the volume is lost, delete the MySQLRestore and restore a backup into a new cluster`,
+    );
+  // A primary commits under the cluster ID before it opens, and a rollback must discard no client's write.
+  const mayHaveServed = member.executed?.includes(clusterId) !== false;
+  const reason = mayHaveServed ? undefined : describeOpenTimeout(situation, member, swap?.committedTime);
+  return reason === undefined
+    ? wait(`${instance} to start serving: ${member.phase}`)
+    : { action: "rollBack", reason };
+}
+
+function describeOpenTimeout(
   { restore, now }: DataSwapInput,
   { name, phase, cause }: MemberStatus,
-): DataSwapStep {
-  const sinceMs = now.getTime() - Date.parse(restore.status?.swap?.orderedTime ?? "");
-  if (selectDataToSwapIn(restore) === INACTIVE_DATA.previous || sinceMs < OPEN_TIMEOUT_MS)
-    return wait(`${name} to start serving: ${phase}`);
-  const reason = `${name} did not start serving the restored data within ${OPEN_TIMEOUT_MS / 60_000} minutes: ${cause ?? phase}`;
-  return { action: "rollBack", reason };
+  since: string | undefined,
+): string | undefined {
+  const isOverdue = now.getTime() - Date.parse(since ?? "") >= OPEN_TIMEOUT_MS;
+  if (!isOverdue || selectDataToSwapIn(restore) === INACTIVE_DATA.previous) return undefined;
+  return `${name} did not start serving the restored data within ${OPEN_TIMEOUT_MS / 60_000} minutes: ${cause ?? phase}`;
 }
+
 const wait = (waitsFor: string): DataSwapStep => ({ action: "wait", waitsFor });

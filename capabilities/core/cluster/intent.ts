@@ -46,9 +46,17 @@ export function describeForeignVolumes(
   members: readonly MemberStatus[],
 ): string | undefined {
   const { clusterId } = ids;
-  const foreign = members.filter((member) => belongsToAnotherCluster(member, ids));
+  const foreign = members.filter(
+    // A member undoes an uncommitted data swap by itself.
+    (member) => belongsToAnotherCluster(member, ids) && member.clusterId !== member.pendingClusterId,
+  );
   const [first] = foreign;
   if (!first) return undefined;
+  if (first.closed === true && first.formerClusterIds?.includes(clusterId))
+    return (
+      `${first.name} stays closed, because it holds the data of a recovery or restore that was never committed. To keep the other members' data, delete volume ${resourceNames.dataVolume(first.name)} and its pod. ` +
+      `To replace their data with it, run: kubectl annotate mysql ${clusterName} --overwrite ${ANNOTATION.clusterId}=${first.clusterId} ${ANNOTATION.formerClusterIds}=${[...ids.formerClusterIds, clusterId].join(",")}`
+    );
   const volumes = foreign
     .map((member) => `${resourceNames.dataVolume(member.name)} (cluster ID ${member.clusterId})`)
     .join(", ");
@@ -72,8 +80,8 @@ export function buildAgentIntent(
   context: ClusterIds & {
     readonly cluster: DefaultedCluster;
     readonly initialised: boolean;
-    /** No member may be the primary for now, although the pods keep running. */
-    readonly isClosedToWrites?: boolean;
+    /** No member may be the primary until this data swap is committed or revoked. */
+    readonly pendingClusterId?: string;
     /** `spec.stopped` is blocked (stopOrder.ts), so the cluster keeps serving. */
     readonly isStopBlocked?: boolean;
     /** An instance that stays a voter even if it has left the spec. */
@@ -81,8 +89,8 @@ export function buildAgentIntent(
   },
   instances: readonly Pick<ObservedInstance, "name" | "isBeingRemoved" | "pod">[],
 ): Omit<ClusterIntent, "onlineConfig"> {
-  const { cluster, clusterId, formerClusterIds, initialised, isClosedToWrites, isStopBlocked } = context;
-  const isStopped = (isStopRequested(cluster) && !isStopBlocked) || isClosedToWrites;
+  const { cluster, clusterId, formerClusterIds, initialised, pendingClusterId, isStopBlocked } = context;
+  const isStopped = (isStopRequested(cluster) && !isStopBlocked) || pendingClusterId !== undefined;
   const { failover, services, encryption } = cluster.spec;
   const keyRotation = encryption && cluster.metadata.annotations?.[ANNOTATION.rotate];
   const leaving = new Set(instances.flatMap((one) => (one.isBeingRemoved ? [one.name] : [])));
@@ -96,6 +104,7 @@ export function buildAgentIntent(
     clusterId,
     members: [...declared, ...retained].filter(({ name }) => !leaving.has(name)),
     formerClusterIds,
+    ...(pendingClusterId !== undefined && { pendingClusterId }),
     initialised,
     timing: {
       heartbeatMs: parseDurationMs(failover.heartbeat),

@@ -14,6 +14,7 @@ import {
   ensureClusterIdentity,
   buildIdentityPatch,
   findRecoveredIdentity,
+  listRevokedClusterIds,
   type ClusterIdentity,
 } from "../cluster/lifecycle/identity";
 import { buildCopyDetectedEvent } from "../cluster/lifecycle/identityFolder";
@@ -128,7 +129,7 @@ async function reconcileAcceptedCluster(
   // Without the instances' state, the rest of the status would be misleading.
   if (!observed.instances) return failUnobservedCluster(dependencies, cluster, errors);
   const members = observed.instances.flatMap(({ member }) => (member ? [member] : []));
-  const recovered = findRecoveredIdentity(identity, members);
+  const recovered = findRecoveredIdentity(identity, members, listRevokedClusterIds(cluster, members));
   const restore = observed.inPlaceRestore?.name;
   if (recovered) return adoptRecoveredIdentity(dependencies, cluster, { identity, recovered, restore });
   const known = { ...ids, initialised: initialised || hasPrimary(observed, ids) };
@@ -203,8 +204,8 @@ const isUninitialisedStandby = ({ site }: MemberStatus): boolean =>
   site?.phase === SITE_PHASE.replica && site.writer === undefined;
 
 /**
- * Adopts the new cluster ID after a recovery from quorum loss or an in-place restore. The next reconcile
- * sends it to the other members.
+ * Adopts the new cluster ID after a recovery from quorum loss, or after a swap by an agent up to 0.5.0. The next
+ * reconcile sends it to the other members.
  */
 async function adoptRecoveredIdentity(
   { kube, log, now }: ReconcileDependencies,

@@ -78,6 +78,8 @@ export interface ObservedClusterState {
     readonly conclusion?: "awaited" | "accept" | "revert";
     /** The restored data comes from this cluster's replication source. */
     readonly isFromSource?: true;
+    /** The ID of a swap that is not committed yet. Meanwhile no member may be the primary. */
+    readonly pendingClusterId?: string;
     /** The cluster ID that the latest swap assigns. */
     readonly clusterId?: string;
   };

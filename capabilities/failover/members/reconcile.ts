@@ -1,7 +1,7 @@
 /** Polls every agent for its status, and sends the intent to those that have an older one. */
 import { readForcedDemotion } from "../../../api/kinds/deposed";
 import { getReplicaClusterDelayMs } from "../../../api/kinds/siteDelay";
-import type { ClusterIntent } from "../../../api/wire/intent";
+import { namesClusterId, type ClusterIntent } from "../../../api/wire/intent";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import type { ReconcileContext } from "../../core/reconciler/context";
 import {
@@ -11,6 +11,7 @@ import {
 } from "../../../lib/agentClient/client";
 import { buildAgentIntent, hasOutdatedIntent, buildMemberOnlineConfig } from "../../core/cluster/intent";
 import type { ObservedInstance } from "../../core/cluster/instance";
+import { listRevokedClusterIds } from "../../core/cluster/lifecycle/identity";
 import { findStopBlocker } from "../../core/cluster/lifecycle/stopOrder";
 import type { ObservedClusterState } from "../../core/reconciler/observed";
 
@@ -28,7 +29,7 @@ export async function reconcileMembers(context: ReconcileContext): Promise<Parti
   const requiredVoter = inPlaceRestore?.conclusion ? undefined : inPlaceRestore?.preRestoreDataOn;
   const common = {
     ...buildAgentIntent(
-      { ...context, isClosedToWrites: inPlaceRestore?.isSwapping === true, isStopBlocked, requiredVoter },
+      { ...context, pendingClusterId: inPlaceRestore?.pendingClusterId, isStopBlocked, requiredVoter },
       instances,
     ),
     ...buildSiteIntent(context),
@@ -79,6 +80,7 @@ async function observeMember(
   // The key includes the bundle, because an updated agent may understand fields that its predecessor dropped.
   const cacheKey = `${uid} ${member?.bundle?.sha256 ?? ""}`;
   if (member === undefined || !shouldSendIntent(member, intent, lastIntentByPod.get(cacheKey))) return member;
+  if (isSwapUndecided(context, member, intent)) return member;
   try {
     await agents.putIntent(address, credentials, intent);
     if (lastIntentByPod.size > MAX_CACHED_INTENTS) lastIntentByPod.clear();
@@ -88,6 +90,19 @@ async function observeMember(
   }
   return member;
 }
+
+/**
+ * A controller that has just started, or has failed to read the MySQLRestore, knows of no swap. Its intent would
+ * revoke one, which only a recorded decision may do (backup/restores/commit.ts).
+ */
+const isSwapUndecided = (
+  { cluster }: ReconcileContext,
+  { pendingClusterId }: MemberStatus,
+  intent: ClusterIntent,
+): boolean =>
+  pendingClusterId !== undefined &&
+  !namesClusterId(intent, pendingClusterId) &&
+  !listRevokedClusterIds(cluster).includes(pendingClusterId);
 
 /**
  * True if the agent's intent is outdated or has another epoch, or if this exact intent is not known to have

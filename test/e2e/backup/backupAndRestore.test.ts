@@ -1,4 +1,4 @@
-/** Backs up the shared cluster to a volume under load, and bootstraps a new cluster from the backup. */
+/** Backs up the shared cluster to a volume under load, bootstraps a new cluster from it, and restores that in place. */
 import { expect } from "vitest";
 import { WRITE_LOAD_TABLE } from "../../kit/clients/member";
 import { deleteCluster, applyCluster } from "../../kit/cluster/create";
@@ -12,6 +12,7 @@ import {
   RESTORE_TIMEOUT_MS,
 } from "../support/backups";
 import { waitForClusterMembers, patchClusterSpec } from "../support/members";
+import { createRestore, deleteRestore, waitForRestorePhase } from "../support/restores";
 import {
   E2E_NAMESPACE,
   clusterTest,
@@ -24,7 +25,7 @@ const COPY: ClusterRef = { namespace: E2E_NAMESPACE, name: "shop-copy" };
 const BACKUP = "shop-today";
 
 clusterTest(
-  "a restored cluster has every row acknowledged before the backup and accepts writes",
+  "a restored cluster has every row acknowledged before the backup, accepts writes and can be restored in place",
   async () => {
     const rows = { before: NaN, after: NaN };
     await runUnderWriteLoad({ ...LIGHT_WRITE_LOAD, writers: 1 }, async () => {
@@ -50,6 +51,12 @@ clusterTest(
     expect(restored).toBeLessThanOrEqual(rows.after);
     await queryPrimary(COPY, "CREATE TABLE here (id INT PRIMARY KEY)");
     await queryPrimary(COPY, "INSERT INTO here VALUES (1)");
+    await queryPrimary(COPY, `DELETE FROM ${WRITE_LOAD_TABLE}`);
+    await createRestore("undo", { cluster: COPY.name, backup: BACKUP });
+    await waitForRestorePhase("undo", "AwaitingConclusion");
+    expect(await countTableRows(COPY, WRITE_LOAD_TABLE)).toBe(restored);
+    await queryPrimary(COPY, "CREATE TABLE here (id INT PRIMARY KEY)");
+    await deleteRestore("undo");
     await deleteCluster(COPY);
     await deleteBackup(BACKUP);
     await patchClusterSpec(SHOP_CLUSTER, { backup: null });

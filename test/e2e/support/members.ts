@@ -4,6 +4,7 @@ import {
   readClusterEvents,
   readMemberStatuses,
   readInstancePods,
+  readMemberStatus,
   readSecret,
   type ClusterRef,
 } from "../../kit/cluster/read";
@@ -11,7 +12,8 @@ import { findWritablePrimary } from "../../kit/cluster/snapshot";
 import { waitFor } from "../../kit/waits";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { buildInstanceHostname, getInstanceName, resourceNames } from "../../../api/kinds/names";
-import { HttpAgentClient } from "../../../lib/agentClient/client";
+import { hashAgentBundle } from "../../../agent/http/agentUpgrade";
+import { HttpAgentClient, type AgentTlsCredentials } from "../../../lib/agentClient/client";
 import { kubectl } from "../../../sandbox/kube";
 import { HEALTHY_TIMEOUT_MS } from "./sharedCluster";
 
@@ -40,18 +42,37 @@ export async function readPrimaryStatus(ref: ClusterRef): Promise<MemberStatus> 
 export const listVoterNames = ({ configuration }: MemberStatus): string[] =>
   (configuration?.voters ?? []).map(getInstanceName).sort();
 
+async function readAgentCredentials({ namespace, name }: ClusterRef): Promise<AgentTlsCredentials> {
+  const secret = await readSecret(namespace, resourceNames.agentSecret(name));
+  return {
+    certificate: secret["tls.crt"] ?? "",
+    key: secret["tls.key"] ?? "",
+    authority: secret["ca.crt"] ?? "",
+  };
+}
+
+/** Replaces a running member's agent as the controller does, and waits until the member is ready. */
+export async function installAgent(ref: ClusterRef, instance: string, code: Buffer): Promise<void> {
+  const { ip = "" } = (await readInstancePods(ref)).find((one) => one.instance === instance) ?? {};
+  const address = { ip, host: buildInstanceHostname(ref.name, instance, ref.namespace) };
+  const sha256 = hashAgentBundle(code);
+  const response = await new HttpAgentClient().upgradeAgent(address, await readAgentCredentials(ref), {
+    code,
+    sha256,
+  });
+  await waitFor(`${instance} to run the other agent`, { deadlineMs: HEALTHY_TIMEOUT_MS }, async () => {
+    const { bundle, ready } = (await readMemberStatus(ip)) ?? {};
+    return bundle?.sha256 === sha256 && ready ? { value: undefined } : JSON.stringify(response);
+  });
+}
+
 /**
  * Requests a switchover as the controller does. Retries for two minutes, then throws with the primary's
  * reason.
  */
 export async function switchPrimaryTo(ref: ClusterRef, to: string): Promise<void> {
   const { namespace, name } = ref;
-  const secret = await readSecret(namespace, resourceNames.agentSecret(name));
-  const credentials = {
-    certificate: secret["tls.crt"] ?? "",
-    key: secret["tls.key"] ?? "",
-    authority: secret["ca.crt"] ?? "",
-  };
+  const credentials = await readAgentCredentials(ref);
   const agents = new HttpAgentClient();
   await waitFor(`${to} to become the primary`, { deadlineMs: 120_000, intervalMs: 500 }, async () => {
     const leader = await readPrimaryStatus(ref).catch(() => undefined);

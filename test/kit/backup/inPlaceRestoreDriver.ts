@@ -27,7 +27,7 @@ export class InPlaceRestoreDriver {
   async requestSwap(take: "prepared" | "former"): Promise<string> {
     this.swapCount += 1;
     const clusterId = `7d3c1a52-0000-4000-8000-0000000001${String(this.swapCount).padStart(2, "0")}`;
-    await this.cluster.putIntent({ stopped: true });
+    await this.cluster.putIntent({ stopped: true, pendingClusterId: clusterId });
     await waitUntil("every member to stop accepting writes", async () => {
       const all = await Promise.all(this.cluster.instances.map((each) => each.status()));
       return all.every(({ closed, role }) => closed === true && role !== "primary");
@@ -37,19 +37,30 @@ export class InPlaceRestoreDriver {
     return clusterId;
   }
 
-  /** Waits for the chosen member to become the new cluster's primary, then has the others clone it. */
-  async completeSwap(clusterId: string): Promise<void> {
-    const { cluster, stagingInstance } = this;
+  /** Waits until mysqld runs on the swapped data, where the member must stay closed. */
+  async waitForSwap(clusterId: string): Promise<void> {
+    const { stagingInstance } = this;
     await waitUntil(
-      "the restored cluster to accept writes",
+      "mysqld to run on the swapped data",
       async () => {
         const status = await stagingInstance.status().catch(() => undefined);
-        return status?.clusterId === clusterId && status.role === "primary" && status.ready;
+        return status?.clusterId === clusterId && status.mysqld === "running" && status.closed === true;
       },
       120_000,
     );
+  }
+
+  /** Commits the swap, and waits until the other members have cloned the chosen one. */
+  async completeSwap(clusterId: string): Promise<void> {
+    const { cluster } = this;
+    await this.waitForSwap(clusterId);
     const { clusterId: former, formerClusterIds } = cluster.intent;
-    await cluster.putIntent({ clusterId, formerClusterIds: [...formerClusterIds, former], stopped: false });
+    await cluster.putIntent({
+      clusterId,
+      formerClusterIds: [...formerClusterIds, former],
+      stopped: false,
+      pendingClusterId: undefined,
+    });
     await cluster.waitForVoters(
       cluster.instances.map(({ name }) => name),
       400_000,

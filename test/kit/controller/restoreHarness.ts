@@ -3,6 +3,7 @@ import { CLEANUP_FINALIZER, LABEL } from "../../../api/kinds/labels";
 import type { MySQLOperation, MySQLOperationSpec } from "../../../api/kinds/mysqloperation";
 import type { MySQLRestore, MySQLRestoreSpec } from "../../../api/kinds/mysqlrestore";
 import { API_VERSION } from "../../../api/kinds/names";
+import type { ClusterIntent } from "../../../api/wire/intent";
 import { createTestReconcilers } from "./reconcilers";
 import type { KubeObject } from "../../../lib/kube/objects";
 import { createUnfinishedOperationIndex } from "../../../capabilities/operations/reconciler";
@@ -101,9 +102,18 @@ export class RestoreTestHarness extends BackupTestHarness {
     return last.every((intent) => intent?.stopped === true);
   }
 
+  getLastIntent(): ClusterIntent | undefined {
+    return [...this.agents.intents.values()][0]?.at(-1);
+  }
+
   /** Makes all members report that they are closed to clients and that none is the primary. */
   closeMembers(): void {
-    this.agents.updateAllMembers({ role: "replica", ready: false, closed: true });
+    this.agents.updateAllMembers({
+      role: "replica",
+      ready: false,
+      closed: true,
+      pendingClusterId: this.getLastIntent()?.pendingClusterId,
+    });
   }
 
   /** Makes all members report that they are open again, with the given primary. */
@@ -112,6 +122,7 @@ export class RestoreTestHarness extends BackupTestHarness {
       this.agents.members.set(name, {
         ...status,
         closed: false,
+        pendingClusterId: undefined,
         ready: true,
         role: name === primary ? "primary" : "replica",
       });

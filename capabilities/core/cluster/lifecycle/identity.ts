@@ -112,16 +112,27 @@ export function buildIdentityPatch(
   };
 }
 
+/** Lists the abandoned IDs that the MySQLCluster records, and those that the members' volumes record. */
+export const listRevokedClusterIds = (
+  { metadata }: Pick<MySQLCluster, "metadata">,
+  members: readonly MemberStatus[] = [],
+): readonly string[] => [
+  ...parseClusterIds(metadata.annotations?.[ANNOTATION.revokedClusterIds]),
+  ...members.flatMap(({ revokedClusterIds = [] }) => revokedClusterIds),
+];
+
 /**
  * Returns the new identity after an administrator has recovered from quorum loss (`POST /v1/recover`). Only a
- * primary is trusted, and only if it lists the current ID among its former IDs.
+ * primary is trusted, and only if it lists the current ID among its former IDs and its own ID has not been revoked.
  */
 export function findRecoveredIdentity(
   { clusterId: currentId, formerClusterIds }: ClusterIdentity,
   members: readonly MemberStatus[],
+  revokedIds: readonly string[],
 ): ClusterIdentity | undefined {
   const leader = listWritablePrimaries(members).find(
-    ({ clusterId, formerClusterIds = [] }) => clusterId !== currentId && formerClusterIds.includes(currentId),
+    ({ clusterId = "", formerClusterIds = [] }) =>
+      clusterId !== currentId && !revokedIds.includes(clusterId) && formerClusterIds.includes(currentId),
   );
   if (leader?.clusterId === undefined) return undefined;
   const all = [...formerClusterIds, currentId, ...(leader.formerClusterIds ?? [])];

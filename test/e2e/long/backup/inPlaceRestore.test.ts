@@ -1,21 +1,17 @@
 /** Tests in-place restores after an accidental DELETE, and then reverts or accepts them. */
 import { afterAll, beforeAll, expect } from "vitest";
 import type { RowDataPacket } from "mysql2/promise";
-import type { MySQLRestore, MySQLRestoreSpec } from "../../../../api/kinds/mysqlrestore";
-import { API_VERSION } from "../../../../api/kinds/names";
-import type { KubeObject } from "../../../../lib/kube/objects";
-import { applyManifests } from "../../../../sandbox/kube";
+import type { MySQLRestoreSpec } from "../../../../api/kinds/mysqlrestore";
 import { readApplicationCredentials, connectWithCredentials } from "../../../kit/clients/access";
 import { applyCluster, deleteCluster } from "../../../kit/cluster/create";
 import {
   waitForHealthyCluster,
-  getSandboxKubeClient,
   readCluster,
   readInstancePods,
   type ClusterRef,
 } from "../../../kit/cluster/read";
 import { formatThrownValue } from "../../../kit/errors";
-import { WaitAbandonedError, waitFor } from "../../../kit/waits";
+import { waitFor } from "../../../kit/waits";
 import {
   createBackupAndWait,
   deleteBackup,
@@ -23,17 +19,11 @@ import {
   queryPrimary,
   RESTORE_TIMEOUT_MS,
 } from "../../support/backups";
+import { concludeRestore, createRestore, deleteRestore, waitForRestorePhase } from "../../support/restores";
 import { E2E_NAMESPACE, clusterTest, HEALTHY_TIMEOUT_MS } from "../../support/sharedCluster";
 
 const TILL: ClusterRef = { namespace: E2E_NAMESPACE, name: "till" };
 const ROWS = 500;
-
-const buildRestoreRef = (name: string) => ({
-  apiVersion: API_VERSION,
-  kind: "MySQLRestore",
-  name,
-  namespace: E2E_NAMESPACE,
-});
 
 async function countRowsPerMember(): Promise<number[]> {
   const access = await readApplicationCredentials(TILL);
@@ -55,31 +45,11 @@ const waitForRowCount = (rows: number): Promise<unknown> =>
       : counts.join(", ");
   });
 
-/** Waits for the restore to reach a phase. Throws if it fails. */
-const waitForRestorePhase = (name: string, expected: string): Promise<MySQLRestore> =>
-  waitFor(`${name} to be ${expected}`, { deadlineMs: RESTORE_TIMEOUT_MS, intervalMs: 1_000 }, async () => {
-    const restore = await getSandboxKubeClient().get<MySQLRestore & KubeObject>(buildRestoreRef(name));
-    const { phase = "", conditions = [] } = restore?.status ?? {};
-    const messages = conditions.map(({ message }) => message).join(" ");
-    if (phase === "Failed") throw new WaitAbandonedError(`${name} has failed: ${messages}`);
-    return restore && phase === expected ? { value: restore } : `${phase}: ${messages}`;
-  });
-
 async function restore(name: string, overrides: Partial<MySQLRestoreSpec> = {}): Promise<void> {
-  const { apiVersion, kind, ...metadata } = buildRestoreRef(name);
-  const spec: MySQLRestoreSpec = {
-    cluster: TILL.name,
-    backup: "till-monday",
-    confirm: TILL.name,
-    ...overrides,
-  };
-  await applyManifests([{ apiVersion, kind, metadata, spec }]);
+  await createRestore(name, { cluster: TILL.name, backup: "till-monday", ...overrides });
   await waitForRestorePhase(name, "AwaitingConclusion");
   await waitForHealthyCluster(TILL, { deadlineMs: RESTORE_TIMEOUT_MS });
 }
-
-const conclude = (name: string, decision: "accept" | "revert"): Promise<unknown> =>
-  getSandboxKubeClient().patch(buildRestoreRef(name), { spec: { conclude: decision } });
 
 beforeAll(async () => {
   await createBackupClaim("till-backups");
@@ -98,8 +68,7 @@ beforeAll(async () => {
 }, 900_000);
 
 afterAll(async () => {
-  for (const name of ["single", "first", "second"])
-    await getSandboxKubeClient().delete(buildRestoreRef(name));
+  for (const name of ["single", "first", "second"]) await deleteRestore(name);
   await deleteBackup("till-monday");
   await deleteCluster(TILL);
 }, 300_000);
@@ -111,7 +80,7 @@ clusterTest(
     const { clusterId } = (await readCluster(TILL))?.status ?? {};
     await restore("single", { databases: ["app"] });
     await waitForRowCount(ROWS);
-    await conclude("single", "revert");
+    await concludeRestore("single", "revert");
     await waitForRestorePhase("single", "Reverted");
     await waitForRowCount(ROWS / 2);
     expect((await readCluster(TILL))?.status?.clusterId).toBe(clusterId);
@@ -128,7 +97,7 @@ clusterTest(
     const pods = (await readInstancePods(TILL)).map(({ uid }) => uid).sort();
     await restore("first");
     expect(await countRowsPerMember()).toEqual([ROWS, ROWS, ROWS]);
-    await conclude("first", "revert");
+    await concludeRestore("first", "revert");
     await waitForRestorePhase("first", "Reverted");
     await waitForHealthyCluster(TILL, { deadlineMs: RESTORE_TIMEOUT_MS });
     const before = ROWS / 2 + 2;
@@ -143,7 +112,7 @@ clusterTest(
   async () => {
     await restore("second");
     await queryPrimary(TILL, "INSERT INTO sales VALUES (-3)");
-    await conclude("second", "accept");
+    await concludeRestore("second", "accept");
     await waitForRestorePhase("second", "Accepted");
     expect(await countRowsPerMember()).toEqual([ROWS + 1, ROWS + 1, ROWS + 1]);
   },

@@ -176,9 +176,6 @@ test("restores databases to a point in time without affecting others, and revert
   }).toEqual({ shop: { ...shop, events: [] }, stock });
 
   await run("INSERT INTO shop.sales VALUES (2026, 4)");
-  expect(await runSwapJob("aaaaaaaa", "giveUp")).toEqual({
-    error: expect.stringMatching(/already in use/) as string,
-  });
   expect(await runSwapJob("aaaaaaaa", "revert")).toEqual({ refused: [] });
   expect([await readBothDatabases(), await listStagingDatabases()]).toEqual([bad, []]);
 }, 900_000);

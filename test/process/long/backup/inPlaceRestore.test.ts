@@ -169,6 +169,29 @@ test("an in-place restore keeps the current accounts and passwords", async () =>
   await onPrimary(["DROP USER later", "ALTER USER changed IDENTIFIED BY 'first'"]);
 });
 
+test("an abandoned revert is undone by its member, which loses no write and keeps the pre-restore data", async () => {
+  const earlier = await write("earlier");
+  const clusterId = await restoreDriver.requestSwap("former");
+  await restoreDriver.waitForSwap(clusterId);
+  const survivors = cluster.instances.filter((one) => one !== stagingInstance);
+  await cluster.putIntent({ stopped: false, pendingClusterId: undefined }, survivors);
+  const later = await write("later");
+  expect(await stagingInstance.status()).toMatchObject({ clusterId, closed: true, ready: false });
+  await cluster.putIntent({}, [stagingInstance]);
+  await waitUntil(
+    "the member to rejoin",
+    async () => (await stagingInstance.status().catch(() => undefined))?.ready === true,
+    180_000,
+  );
+  const { lostByInstance, divergentInstances } = await checkDataIntegrity(
+    cluster,
+    await cluster.waitForPrimary(),
+    [earlier, later],
+  );
+  expect([Object.values(lostByInstance), divergentInstances]).toEqual([[0, 0, 0], []]);
+  expect(listStagedFiles()).toEqual(["former"]);
+});
+
 test("reverting an in-place restore recovers every row, even if the member is killed partway", async () => {
   await stagingInstance.sql("SELECT 1");
   const clusterId = await restoreDriver.requestSwap("former");

@@ -12,7 +12,7 @@ import { createDatabaseRestoreRecord } from "../../../../workloads/databaseResto
 import { buildTableScope, renameTablesForStaging } from "../../../../workloads/databaseRestore/selectTables";
 import { quoteTableName } from "../../../../workloads/databaseRestore/storedObjects";
 import { swapDatabases } from "../../../../workloads/databaseRestore/swap";
-import { DATABASE_SWAP_STEPS } from "../../../../workloads/databaseRestore/swapSteps";
+import { DATABASE_SWAP_STEPS, runStepWithLock } from "../../../../workloads/databaseRestore/swapSteps";
 import {
   type SqlQueryFunction,
   JobMysqld,
@@ -20,6 +20,7 @@ import {
 } from "../../../../workloads/job/mysqld";
 import { buildTestMysqldConfig } from "../../../kit/backup/backupJob";
 import { removeDirectoryTree } from "../../../kit/backup/historyServer";
+import { waitUntil } from "../../../kit/waits";
 import { quoteIdentifier } from "../../../../api/mysql/quote";
 
 const ID = "aaaaaaaa";
@@ -279,4 +280,58 @@ test("reports a counter that does not fit the restored column, and keeps the tab
     expect.stringMatching(/^AUTO_INCREMENT=9007199254740993 of table shop\.audit,/),
   ]);
   expect(await issueAuditId()).toBe(5);
+});
+
+const runJob = (step: keyof typeof DATABASE_SWAP_STEPS) =>
+  server.inOneSession((query) => runStepWithLock(query, ID, step));
+
+/** Runs a step whose Job is killed at the first statement that matches. */
+const runUntilStatement = (step: keyof typeof DATABASE_SWAP_STEPS, pattern: RegExp): Promise<void> =>
+  expect(
+    server.inOneSession((query) =>
+      DATABASE_SWAP_STEPS[step](
+        (sql) => (pattern.test(sql) ? Promise.reject(new Error("killed")) : query(sql)),
+        ID,
+      ),
+    ),
+  ).rejects.toThrow("killed");
+
+test.each(["take", "revert"] as const)(
+  "a cancellation ends a %s Job that waits for a lock, and rejects a late one",
+  async (step) => {
+    await stage({ tables: [ORDERS] });
+    if (step === "revert") await runJob("take");
+    await server.inOneSession(async (client) => {
+      await client("BEGIN");
+      await client("UPDATE shop.orders SET total = 50");
+      const ended = runJob(step).then(
+        () => "swapped",
+        () => "failed",
+      );
+      await waitUntil("the swap to wait", async () =>
+        (await readColumn("SELECT info FROM information_schema.processlist")).some((sql) =>
+          sql.startsWith("LOCK TABLES"),
+        ),
+      );
+      expect(await runJob("giveUp")).toEqual({ refused: [], ...(step === "revert" && { live: true }) });
+      await client("COMMIT");
+      expect(await ended).toBe("failed");
+    });
+    await expect(runJob(step)).rejects.toThrow(/cancelled|no longer exist/);
+    expect(await readColumn("SELECT total FROM shop.totals")).toEqual(["100"]);
+  },
+);
+
+test("an interrupted cancellation already rejects a late Job", async () => {
+  await stage({ tables: [ORDERS] });
+  await runUntilStatement("giveUp", /^DROP/);
+  await expect(runJob("take")).rejects.toThrow("the restore has been cancelled");
+});
+
+test("a cancellation after the tables have moved completes the swap and keeps the former tables", async () => {
+  const good = await stage({ tables: [ORDERS] }, "DELETE FROM shop.orders WHERE id = 1");
+  await runUntilStatement("take", /^CREATE .*TRIGGER/);
+  expect(await runJob("giveUp")).toEqual({ refused: [], live: true });
+  expect(await readTables()).toEqual(good);
+  expect(await readColumn(`SELECT id FROM porpoise_former_${ID}_shop.orders`)).toEqual(["2"]);
 });

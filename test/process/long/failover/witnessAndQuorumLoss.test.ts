@@ -2,9 +2,10 @@
  * Tests clusters with fewer than three data members: failover with a witness, and quorum recovery that only
  * an administrator may start.
  */
-import { readFile } from "node:fs/promises";
+import { readFile, rm } from "node:fs/promises";
 import * as path from "node:path";
 import { afterEach, expect, test } from "vitest";
+import { readEndpointSliceFile } from "../../../../agent/routing/publish";
 import type { QuorumRecoveryResult, QuorumRecoveryPlan } from "../../../../api/wire/recovery";
 import {
   LoopbackCluster,
@@ -145,6 +146,26 @@ test("quorum recovery needs a plan and a confirmation, and the lost members are 
   expect(record.trim().split("\n")).toHaveLength(4 - 1);
   expect(record).not.toContain(plan.token);
   expect((await cluster.events()).join("\n")).toContain("Recovered: ");
+
+  // A restarted survivor opens without the controller only if the EndpointSlice records the recovery.
+  await waitUntil(
+    "the survivor to be published",
+    async () =>
+      (await readEndpointSliceFile(cluster.publishDirectory, "primary"))?.clusterId === plan.clusterId,
+  );
+  for (const isCommitted of [true, false]) {
+    await survivor.kill();
+    if (!isCommitted) await rm(path.join(cluster.publishDirectory, "primary.json"));
+    await survivor.start();
+    await waitUntil(
+      `the survivor to be ${isCommitted ? "open" : "closed"}`,
+      async () => {
+        const { role, closed } = (await survivor.status().catch(() => undefined)) ?? {};
+        return isCommitted ? role === "primary" : closed === true;
+      },
+      120_000,
+    );
+  }
 
   // The controller adopts the new cluster ID, and the other members return with their old data.
   const { clusterId } = plan;
