@@ -1,5 +1,6 @@
 import { formatCount } from "../../../utils/formatCount";
-import { formatBytes, TransferProgress } from "../dumps/progress";
+import { toPlainText } from "../../../utils/plainText";
+import { formatBytes, throwPlainError, TransferProgress } from "../dumps/progress";
 import { defineCommand } from "../framework/command";
 import type { FlagDefinitions } from "../framework/flags";
 import { ACCOUNT_FLAG } from "../sql/account";
@@ -36,9 +37,11 @@ kubectl porpoise export shop orders.sql --database=orders --account=root`,
     const result = await runUntilStopped(call.host.signal, async (signal) => {
       const startClient = await connectToPrimary(call, signal);
       return exportDump({ file, database: call.flags.database, startClient, progress, signal });
-    }).finally(() => progress.clear());
+    })
+      .catch(throwPlainError)
+      .finally(() => progress.clear());
     call.output.show({ file, ...result }, () => [
-      `Exported ${result.database} from ${cluster} to ${file}: ${formatCount(result.tables, "table")}, ${formatBytes(result.bytes)} of SQL`,
+      `Exported ${toPlainText(result.database)} from ${cluster} to ${file}: ${formatCount(result.tables, "table")}, ${formatBytes(result.bytes)} of SQL`,
     ]);
   },
 });

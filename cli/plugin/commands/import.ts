@@ -1,6 +1,7 @@
 import { formatCount } from "../../../utils/formatCount";
+import { toPlainText } from "../../../utils/plainText";
 import { confirmByTypingName, isInteractiveTerminal, YES_FLAG } from "../actions/confirm";
-import { formatBytes, TransferProgress } from "../dumps/progress";
+import { formatBytes, throwPlainError, TransferProgress } from "../dumps/progress";
 import { defineCommand } from "../framework/command";
 import type { FlagDefinitions } from "../framework/flags";
 import { ACCOUNT_FLAG } from "../sql/account";
@@ -49,9 +50,11 @@ kubectl porpoise import shop all.sql --account=root`,
     const result = await runUntilStopped(call.host.signal, async (signal) => {
       const startClient = await connectToPrimary(call, signal);
       return importDump({ file, database, isDryRun, confirm, startClient, progress, signal });
-    }).finally(() => progress.clear());
+    })
+      .catch(throwPlainError)
+      .finally(() => progress.clear());
     call.output.show({ file, ...result }, () => [
-      `${isDryRun ? "Would import" : "Imported"} ${file} into ${result.databases.join(", ")} on ${cluster}: ${formatCount(result.statements, "statement")}, ${formatBytes(result.bytes)}`,
+      `${isDryRun ? "Would import" : "Imported"} ${file} into ${toPlainText(result.databases.join(", "))} on ${cluster}: ${formatCount(result.statements, "statement")}, ${formatBytes(result.bytes)}`,
     ]);
   },
 });

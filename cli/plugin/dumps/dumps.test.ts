@@ -12,6 +12,7 @@ import { CliTestHarness } from "../../../test/kit/plugin/cliHarness";
 import { formatAnnotation, parseAnnotation } from "./annotations";
 import { selectDestination } from "./destination";
 import { readDumpFile } from "./file";
+import { throwPlainError, TransferProgress } from "./progress";
 import { DumpSurvey } from "./survey";
 
 const directory = mkdtempSync(join(tmpdir(), "porpoise-dumps-"));
@@ -68,9 +69,23 @@ test.each([
   ["SET GLOBAL max_connections=9", "sets a server option"],
   ["LOAD DATA LOCAL INFILE 'a' INTO TABLE t", "loads a data file"],
   ["CREATE SEQUENCE s", "uses a sequence"],
+  ["DROP\u00a0TABLE t", "contains a non-breaking space"],
+  ["\u001b[1mDO 1", "contains a terminal's colour codes"],
   ["id,name", "does not start a MySQL statement"],
 ])("the first pass refuses %j", async (sql, reason) => {
   await expect(read(`DO 1;\n${sql}`)).rejects.toThrow(`line 2 ${reason}`);
+});
+
+test("a name cannot forge or hide a line of progress, a warning or an error", () => {
+  const [name, written] = ["a\n\u001b[8mb", [] as string[]];
+  const progress = new TransferProgress({
+    err: { write: (line) => void written.push(line), isTerminal: false },
+    nowMs: () => 0,
+  });
+  progress.show("Exporting", name);
+  progress.printLine(name);
+  expect(written).toEqual(["Exporting: a��[8mb\n", "a��[8mb\n"]);
+  expect(() => throwPlainError(new Error(name))).toThrow("a; �[8mb");
 });
 
 test("an annotation keeps any name on one line", async () => {

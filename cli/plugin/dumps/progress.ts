@@ -1,8 +1,11 @@
+import { toPlainText } from "../../../utils/plainText";
+import { CliError, toCliError } from "../framework/errors";
 import { ProgressLine } from "../actions/progressLine";
 import type { CliHost } from "../framework/command";
 
 const INTERVAL_MS = { terminal: 200, log: 10_000 };
 
+/** Names from a dump or a server can contain any character, so all text is escaped. */
 export class TransferProgress {
   private readonly line: ProgressLine;
   private readonly startedAtMs: number;
@@ -20,17 +23,23 @@ export class TransferProgress {
     const intervalMs = this.host.err.isTerminal ? INTERVAL_MS.terminal : INTERVAL_MS.log;
     if (step === this.step && nowMs - this.shownAtMs < intervalMs) return;
     [this.step, this.shownAtMs] = [step, nowMs];
-    this.line.show(amount === undefined ? step : `${step}: ${amount}`, nowMs - this.startedAtMs);
+    this.line.show(toPlainText(amount === undefined ? step : `${step}: ${amount}`), nowMs - this.startedAtMs);
   }
 
   printLine(text: string): void {
     this.line.clear();
-    this.line.printLine(text);
+    this.line.printLine(toPlainText(text));
   }
 
   clear(): void {
     this.line.clear();
   }
+}
+
+/** Escapes the names in the message, including those that MySQL's own errors quote. */
+export function throwPlainError(error: unknown): never {
+  const { message, exitCode } = toCliError(error);
+  throw new CliError(message.split("\n").map(toPlainText).join("; "), exitCode);
 }
 
 export const formatBytes = (bytes: number): string =>

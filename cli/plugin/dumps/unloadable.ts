@@ -47,5 +47,8 @@ export function findUnloadableReason(statement: SqlStatement): string | undefine
   const words = `${new StatementEditor(statement).words.join(" ")} `;
   const problem = PROBLEMS.find(([pattern]) => pattern.test(words))?.[1];
   if (problem !== undefined || SQL_VERBS.has(verb)) return problem;
+  const [firstLine = ""] = text.split("\n", 1);
+  if (firstLine.includes("\xc2\xa0")) return "contains a non-breaking space. Replace it with a normal space";
+  if (firstLine.includes("\x1b")) return "contains a terminal's colour codes. Save the dump without them";
   return "does not start a MySQL statement. Correct or remove it";
 }
