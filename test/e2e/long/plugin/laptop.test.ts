@@ -223,3 +223,19 @@ clusterTest(
   },
   SHOP,
 );
+
+clusterTest(
+  "a dry run changes nothing, and an import as root keeps the application's definer",
+  async () => {
+    await emptyDatabase();
+    await query("CREATE TABLE users (id INT PRIMARY KEY) SELECT 1 id");
+    const script =
+      "USE blog; DROP TABLE users; CREATE DEFINER=app FUNCTION who() RETURNS TEXT RETURN CURRENT_USER();";
+    writeFileSync(inFolder("blog.sql"), script);
+    expect(await plugin("import shop blog.sql --dry-run")).toMatch(/rows: app\.users\.\nWould import/);
+    expect(await query("SELECT id FROM users")).toEqual([[1]]);
+    expect(await plugin("import shop blog.sql --account=root --database=app")).not.toContain("Warning");
+    expect(await query("SELECT who()")).toEqual([["app@%"]]);
+  },
+  SHOP,
+);
