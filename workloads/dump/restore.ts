@@ -193,7 +193,7 @@ async function loadAndCompare(
   const { files, lostDefiners, checksums } = context.backup.manifest;
   const { signal, progress } = context.dependencies;
   const client = { socket: server.socket, user: SQL_LOADER_ACCOUNT, signal, clients: context.config.clients };
-  // A full-text index reads its stopwords when it is created, so their database is also loaded in advance.
+  // A full-text index reads the stopword table when it is created, so that database is also loaded in advance.
   const [stopwordDatabase] = (context.dataOptions["innodb_ft_server_stopword_table"] ?? "").split("/");
   const stopwordFile = files.find(({ database }) => database === stopwordDatabase);
   const differences: TableDifference[][] = [];
