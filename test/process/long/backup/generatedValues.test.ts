@@ -143,7 +143,26 @@ test("a dump restore keeps generated values without the source's options, and na
   const config = { ...base, path, data: createVolume(), options: {} };
   const manifest = await takeLogicalBackup(config, await createDependencies());
   // Stored dumps would all be reported as different if these values changed.
-  expect(manifest.checksums?.filter(({ name }) => ["sales", "bits"].includes(name))).toMatchInlineSnapshot();
+  expect(manifest.checksums?.filter(({ name }) => ["sales", "bits"].includes(name))).toMatchInlineSnapshot(`
+    [
+      {
+        "columns": 2,
+        "database": "mixed",
+        "name": "bits",
+        "rows": "1:ff7ad3a9cc538f0d",
+      },
+      {
+        "columns": 5,
+        "database": "shop",
+        "generated": {
+          "day": "304c89b54b3d82ec",
+          "h": "3000:20c050904567462a",
+        },
+        "name": "sales",
+        "rows": "3000:6e930aa0d1749e73",
+      },
+    ]
+  `);
   for (const attempt of ["first", "repeated"]) {
     const warnings: string[] = [];
     await restoreLogicalBackup({ path, manifest }, config, await createDependencies(warnings));
