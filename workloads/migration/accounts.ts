@@ -192,11 +192,13 @@ function findBlocker(account: ExternalAccount, { owner }: MigrationDestination):
   return undefined;
 }
 
+const hasKnownPassword = ({ userRow = {}, password }: ExternalAccount): boolean =>
+  password !== undefined || (userRow["plugin"] === PLUGIN && userRow["hash"] !== "");
+
 function describeMissingPassword(account: ExternalAccount): string[] {
-  const { name, userRow = {}, password } = account;
+  const { name, userRow = {} } = account;
   const { user } = splitAccountName(name);
-  const isKnown = userRow["plugin"] === PLUGIN && userRow["hash"] !== "";
-  return isKnown || password !== undefined || isAccountLocked(userRow)
+  return hasKnownPassword(account) || isAccountLocked(userRow)
     ? []
     : [
         `The password of ${name} cannot be copied (plugin ${userRow["plugin"] ?? "unknown"}). Add it to the Secret as password-${user}.`,
@@ -233,8 +235,12 @@ const describeChangedPassword = (account: ExternalAccount): string[] =>
       ]
     : [];
 
-function describeChangedLogin({ name, userRow = {}, password }: ExternalAccount): string[] {
-  if (isAccountLocked(userRow)) return [];
+function describeChangedLogin(account: ExternalAccount): string[] {
+  const { name, userRow = {}, password } = account;
+  if (isAccountLocked(userRow))
+    return hasKnownPassword(account)
+      ? []
+      : ["is locked and gets a random password. Set one if you ever unlock it"];
   const changes: readonly (readonly [holds: boolean, note: string])[] = [
     [
       password !== undefined,

@@ -14,6 +14,14 @@ const API: ExternalAccount = {
 const plan = (account: Partial<ExternalAccount>, destination = {}) =>
   planAccountMigration([{ ...API, ...account }], { ...DESTINATION, ...destination });
 
+test("names a locked account whose password is not copied", () => {
+  const locked = { ...API.userRow, account_locked: "Y" };
+  expect(plan({ userRow: locked }).notes).toEqual([]);
+  expect(plan({ userRow: { ...locked, plugin: "mysql_native_password" } }).notes).toEqual([
+    expect.stringContaining("Account api@% is locked and gets a random password"),
+  ]);
+});
+
 test.each<[Partial<ExternalAccount>, string]>([
   [{ name: "root@%" }, "The account name root@% is reserved"],
   [{ name: "app@10.%" }, "The account name app@10.% is reserved"],
