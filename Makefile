@@ -166,6 +166,9 @@ test-faults: $(DEPS) ## Inject faults under client load and verify the data afte
 test-backup-faults: $(DEPS) ## Inject faults during backups, restores and archiving, and verify every row ## N=200 SEED= FROM= FAULT= STORE=volume|s3 LANES=2 FULL_EVERY=3
 	@N=$(N) SEED=$(SEED) FROM=$(FROM) FAULT=$(FAULT) STORE=$(STORE) LANES=$(LANES) $(TSX) test/faults/backup/main.ts
 
+test-round-trip: $(DEPS) ## Send generated schemas through every path that copies rows, and compare the results ## CASES=20 SEED=1 MYSQL=9.7 ONLY=path,path GROUP=10 (cases per set of server options)
+	@$(TSX) test/roundTrip/main.ts
+
 test-proxy-faults: $(DEPS) ## Inject member and proxy faults, with eight client drivers per proxy ## N=50 PROXY=haproxy,router (or proxysql) SEED= FROM= FAULT= TOPOLOGY=
 	@N=$(N) SEED=$(SEED) FROM=$(FROM) FAULT=$(FAULT) PROXY=$(PROXY) TOPOLOGY=$(TOPOLOGY) $(TSX) test/faults/proxy/main.ts
 

@@ -18,7 +18,7 @@ export const buildLocalTransfer = (
   signal: new AbortController().signal,
   progress: new TransferProgress({ err: { write: () => undefined, isTerminal: false }, nowMs: Date.now }),
   async startClient(program, args) {
-    const [command, ...leading] = (await resolveMysqlClientCommands())[program];
+    const [command = "", ...leading] = (await resolveMysqlClientCommands())[program];
     const child = spawn(command, [
       ...leading,
       "--no-defaults",

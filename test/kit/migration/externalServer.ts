@@ -26,6 +26,8 @@ interface ExternalTestServerOptions {
   /** Defaults to true. */
   readonly tls?: boolean;
   readonly options?: readonly string[];
+  /** Options that the initialisation of the data directory needs too. */
+  readonly initialOptions?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
 }
 
@@ -85,7 +87,14 @@ export class ExternalTestServer {
   /** Its certificate names `localhost`. MySQL opens, and upgrades, the data that `directory` already has. */
   static async start(
     series: string,
-    { directory, port, tls = true, options: additional = [], env }: ExternalTestServerOptions,
+    {
+      directory,
+      port,
+      tls = true,
+      options: additional = [],
+      initialOptions = [],
+      env,
+    }: ExternalTestServerOptions,
   ): Promise<ExternalTestServer> {
     const authority = await createTestCa("outside CA");
     await writeCertificates(directory, await authority.issue(["localhost"]), authority.certificate);
@@ -106,6 +115,7 @@ export class ExternalTestServer {
       ...(tls ? [`--ssl-cert=${at("tls.crt")}`, `--ssl-key=${at("tls.key")}`] : ["--skip-ssl"]),
       `--log-error=${at("log")}`,
       ...["--innodb-buffer-pool-size=32M", "--max-allowed-packet=64M", "--innodb-use-native-aio=OFF"],
+      ...initialOptions,
     ];
     const chroot = MARIADB_CHROOTS[series];
     if (chroot) await installMariadb(chroot, at("data"));

@@ -3,7 +3,7 @@ import { parseSiteResponse } from "../../../lib/agentClient/parseResponses";
 import type { SourceClusterIntent, WriterRoleRequest, SiteReplicationStatus } from "../../../api/wire/site";
 import type { SitePrimaryClient } from "../../../capabilities/core/lookups/siteClients";
 import { switchOverSites } from "../../../capabilities/failover/sites/siteSwitchover";
-import type { LoopbackCluster, LoopbackInstance } from "./cluster";
+import type { LoopbackCluster, LoopbackClusterOptions, LoopbackInstance } from "./cluster";
 import { startLinkBetweenClusters } from "./siteLink";
 import { waitUntil } from "../waits";
 import { createWriterTable } from "../clients/loopbackWriters";
@@ -26,11 +26,20 @@ export class TwoSiteHarness {
   constructor(private readonly subnet: number) {}
 
   /** Starts site b as a standby of site a, which has the writers' table. */
-  async start(members: Readonly<Record<TestSiteName, number>>): Promise<void> {
+  async start(
+    members: Readonly<Record<TestSiteName, number>>,
+    options: LoopbackClusterOptions = {},
+  ): Promise<void> {
     const { clusters, subnet } = this;
-    clusters.a = await startRelaxedCluster({ members: members.a, subnet, clusterId: SITE_CLUSTER_IDS.a });
+    clusters.a = await startRelaxedCluster({
+      ...options,
+      members: members.a,
+      subnet,
+      clusterId: SITE_CLUSTER_IDS.a,
+    });
     const site = { ...this.getSourceSettings("b"), begins: true };
     clusters.b = await startRelaxedCluster({
+      ...options,
       members: members.b,
       subnet: subnet + 1,
       clusterId: SITE_CLUSTER_IDS.b,

@@ -1,0 +1,139 @@
+/** The state that the paths of one group of cases share: its statements, its directory and its results. */
+import { mkdtempSync } from "node:fs";
+import { join } from "node:path";
+import type { ConnectionOptions } from "mysql2/promise";
+import { getErrorMessage } from "../../utils/errorMessage";
+import { openConnection } from "../kit/process/query";
+import type { CaseGroup } from "./generator/cases";
+import type { Stage } from "./generator/features";
+import type { ServerOptions } from "./generator/serverOptions";
+import { findDifferences, formatDifference, identifyFact, type Difference, type Fact } from "./oracle/facts";
+import { observeServer, QUERY_FAILED } from "./oracle/observe";
+import { judgeDifference, type Excuses } from "./oracle/verdict";
+
+export const PATH_NAMES = [
+  "physical",
+  "differential",
+  "snapshot",
+  "adopt",
+  "replay",
+  "skip",
+  "dump",
+  "encrypt",
+  "member",
+  "databases",
+  "tables",
+  "into",
+  "import",
+  "init",
+  "migration",
+  "site",
+] as const;
+export type PathName = (typeof PATH_NAMES)[number];
+
+/** The data of a source after a stage. */
+export interface Expectation {
+  readonly facts: readonly Fact[];
+  readonly replicaDifferences: readonly Difference[];
+}
+
+export type Expectations = Readonly<Record<Exclude<Stage, "prepared">, Expectation>>;
+
+export const narrowExpectation = (expected: Expectation, isKept: (fact: Fact) => boolean): Expectation => ({
+  ...expected,
+  facts: expected.facts.filter(isKept),
+});
+
+export class GroupRun {
+  readonly faults: string[] = [];
+  readonly databases: readonly string[];
+  readonly accounts: readonly string[];
+  readonly finalOptions: ServerOptions;
+
+  constructor(
+    readonly group: CaseGroup,
+    readonly directory: string,
+    private readonly paths: readonly PathName[],
+  ) {
+    this.databases = group.cases.map(({ database }) => database);
+    this.accounts = group.cases.flatMap(({ accounts }) => accounts);
+    this.finalOptions = { ...group.options.initial, ...group.options.changed };
+  }
+
+  includes(...paths: PathName[]): boolean {
+    return paths.some((path) => this.paths.includes(path));
+  }
+
+  createDirectory(name: string): string {
+    return mkdtempSync(join(this.directory, `${name}-`));
+  }
+
+  /** Runs a path if it was selected. An error counts as a fault, and does not stop the other paths. */
+  async runPath(path: PathName, work: () => Promise<void>): Promise<void> {
+    if (this.includes(path))
+      await work().catch((error: unknown) => this.addFault(path, getErrorMessage(error)));
+  }
+
+  addFault(label: string, text: string): void {
+    this.faults.push(`${label}: ${text}`);
+    console.log(`  FAULT ${label}: ${text}`);
+  }
+
+  /** Runs each case's statements in a session of its own. */
+  async runStage(
+    login: ConnectionOptions,
+    stage: Stage,
+    isSelected = (_statement: string) => true,
+  ): Promise<void> {
+    for (const { database, statements } of this.group.cases) {
+      const connection = await openConnection(login);
+      try {
+        for (const statement of statements[stage].filter(isSelected))
+          await connection.query(statement).catch((error: unknown) => {
+            throw new Error(
+              `MySQL rejected a statement of ${database}: ${getErrorMessage(error)}\n${statement}`,
+            );
+          });
+      } finally {
+        connection.destroy();
+      }
+    }
+  }
+
+  observe(login: ConnectionOptions): Promise<Fact[]> {
+    return observeServer(login, this);
+  }
+
+  /** A query that failed on the source too would compare as equal, so it is a fault of the test. */
+  async observeSource(login: ConnectionOptions): Promise<Fact[]> {
+    const facts = await this.observe(login);
+    for (const fact of facts)
+      if (fact.value.startsWith(QUERY_FAILED))
+        this.addFault("source", `${identifyFact(fact)}: ${fact.value}`);
+    return facts;
+  }
+
+  compare(
+    label: string,
+    expected: Expectation,
+    actual: readonly Fact[],
+    excuses: Partial<Excuses> = {},
+  ): void {
+    const { facts, replicaDifferences } = expected;
+    if (facts.length === 0) this.addFault(label, "there is nothing to compare");
+    const counts = { reported: 0, "as on a replica": 0, fault: 0 };
+    for (const difference of findDifferences(facts, actual)) {
+      const verdict = judgeDifference(difference, {
+        warnings: [],
+        isReplica: false,
+        replicaDifferences,
+        ...excuses,
+      });
+      counts[verdict] += 1;
+      if (verdict === "fault") this.addFault(label, formatDifference(difference));
+    }
+    console.log(
+      `  ${process.uptime().toFixed(0)} s, ${label}: compared ${facts.length} facts. Differences: ${counts.reported} reported, ${counts["as on a replica"]} as on a replica, ${counts.fault} unexplained`,
+    );
+  }
+}

@@ -1,0 +1,59 @@
+/** Reads the product's warnings as a user would. A warning that is not recognised here excuses nothing. Pure. */
+import type { FactKind } from "./facts";
+
+/** Excuses one kind of difference in one part of one object. */
+export interface Report {
+  readonly object: string;
+  readonly kind: FactKind;
+  readonly part: string;
+}
+
+/** The facts about an account that each word of the cutover check covers. */
+const ACCOUNT_PARTS: Readonly<Record<string, readonly string[]>> = {
+  password: ["password", "secondary password"],
+  privileges: ["privileges"],
+  options: ["options"],
+  "lock state": ["lock state"],
+};
+
+const reportColumn = (object: string, part: string): Report => ({ object, kind: "generated values", part });
+
+const READERS: readonly (readonly [RegExp, (...groups: string[]) => Report[]])[] = [
+  [
+    /^These generated columns have other values than in the source[^:]*: (.+)\.$/,
+    (list) =>
+      [...list.matchAll(/(?:, )?(.+?) \(`(.+?)`\)/g)].flatMap(([, table = "", columns = ""]) =>
+        columns.split("`, `").map((column) => reportColumn(table, column)),
+      ),
+  ],
+  [
+    /^These generated columns have other values than in the exported[^:]*: (.+)\.$/,
+    (list) =>
+      list.split(", ").map((name) => reportColumn(name.replace(/\.\w+$/, ""), name.replace(/.*\./, ""))),
+  ],
+  [
+    /^The (.+) of account (\w+)@% changed on the source/,
+    (words, object) =>
+      words
+        .split(" and ")
+        .flatMap((word) => ACCOUNT_PARTS[word] ?? [])
+        .map((part) => ({ object, kind: "account", part })),
+  ],
+  [
+    /^(?:Account|Each of the accounts) (.+) is locked and gets a random password/,
+    (list) =>
+      list.split(", ").map((name) => ({ object: name.replace("@%", ""), kind: "account", part: "password" })),
+  ],
+  [
+    /^These events were created or altered on the source after the copy, and stay disabled[^:]*: (.+)\.$/,
+    (list) => list.split(", ").map((object) => ({ object, kind: "event status", part: "EVENTS" })),
+  ],
+];
+
+export const readReports = (warnings: readonly string[]): Report[] =>
+  warnings.flatMap((warning) =>
+    READERS.flatMap(([pattern, read]) => {
+      const match = pattern.exec(warning);
+      return match ? read(...match.slice(1)) : [];
+    }),
+  );

@@ -1,0 +1,42 @@
+/** Decides whether a difference was reported, is one that MySQL's own replica shows, or is a fault. Pure. */
+import { formatObjectName, identifyFact, matchesValue, type Difference, type FactKind } from "./facts";
+import { readReports } from "./reports";
+
+/** The kinds in which a plain replica may differ from its source, each with its row in the manual's list. */
+export const REPLICA_DIFFERENCES: Partial<Record<FactKind, string>> = {
+  "generated values": "Generated values",
+  "full-text index": "Full-text searches",
+  counter: "`AUTO_INCREMENT` counters",
+  "event status": "Event status",
+};
+
+export interface Excuses {
+  /** What the product has told the user. */
+  readonly warnings: readonly string[];
+  /** How a plain replica differed from its source after the same statements. */
+  readonly replicaDifferences: readonly Difference[];
+  /** The copy is itself a replica. Any other copy has to run the events that were enabled. */
+  readonly isReplica: boolean;
+}
+
+export type Verdict = "reported" | "as on a replica" | "fault";
+
+export function judgeDifference(
+  difference: Difference,
+  { warnings, replicaDifferences, isReplica }: Excuses,
+): Verdict {
+  const { kind, part, actual } = difference;
+  const object = formatObjectName(difference);
+  // No report makes up for an object that is missing.
+  if (actual === undefined) return "fault";
+  if (readReports(warnings).some((one) => one.object === object && one.kind === kind && one.part === part))
+    return "reported";
+  if (
+    !(kind in REPLICA_DIFFERENCES) ||
+    (kind === "event status" && difference.expected === "ENABLED" && !isReplica)
+  )
+    return "fault";
+  const onReplica = replicaDifferences.find((one) => identifyFact(one) === identifyFact(difference));
+  const isSame = onReplica?.expected === difference.expected && matchesValue(kind, onReplica?.actual, actual);
+  return isSame ? "as on a replica" : "fault";
+}

@@ -1,0 +1,109 @@
+/** Runs the product's Jobs and agents for a group, in the role of the controller. */
+import type { ConnectionOptions } from "mysql2/promise";
+import { parseMigrationReportLine } from "../../../api/wire/migrationReport";
+import { startBackupJobProcess, writeMysqldWrapperScript } from "../../kit/backup/backupJob";
+import { resolveMysqlClientCommands } from "../../kit/dumps/clients";
+import { initialiseCluster, startRelaxedCluster } from "../../kit/loopback/steps";
+import type { LoopbackCluster, LoopbackClusterOptions, LoopbackInstance } from "../../kit/process/cluster";
+import { prepareMysqlPackage } from "../../kit/process/mysqlPackage";
+import { getAgentLogin } from "../../kit/process/podSetup";
+import { awaitWithTimeout, waitUntil } from "../../kit/waits";
+import type { ServerOptions } from "../generator/serverOptions";
+import type { Expectation, GroupRun } from "../groupRun";
+import type { Fact } from "../oracle/facts";
+
+export const STEP_TIMEOUT_MS = 180_000;
+const EVENT_TIMEOUT_MS = 20_000;
+/** The two sites use two subnets. */
+export const SUBNETS = { source: 150, restored: 151, migrated: 152, sites: 153 };
+
+export const getLogin = ({ directory }: LoopbackInstance): ConnectionOptions => getAgentLogin(directory);
+
+export const buildClusterOptions = (options: ServerOptions): LoopbackClusterOptions => ({
+  members: 1,
+  config: { ...options, table_open_cache: "1000", innodb_buffer_pool_size: "64M" },
+  usesCachedData: options["lower_case_table_names"] === undefined,
+});
+
+/** Returns the warnings. @throws Error with the Job's message if it fails */
+export async function runJob(run: GroupRun, command: string, config: object): Promise<string[]> {
+  const directory = run.createDirectory("job");
+  const job = startBackupJobProcess(directory, command, {
+    ...config,
+    mysqld: [writeMysqldWrapperScript(directory, prepareMysqlPackage())],
+    clients: await resolveMysqlClientCommands(),
+  });
+  let log = "";
+  job.child.stderr?.on("data", (text: string) => (log += text));
+  const { code, result } = await awaitWithTimeout(STEP_TIMEOUT_MS, job.exit).catch(() => {
+    job.child.kill("SIGTERM");
+    return job.exit;
+  });
+  if ("fullBecause" in result)
+    throw new Error(`the backup is not differential: ${result.fullBecause?.message}`);
+  if (code !== 0) throw new Error(`the ${command} Job failed: ${result.error ?? log}`);
+  const preflight = log.split("\n").flatMap((line) => parseMigrationReportLine(line)?.warnings ?? []);
+  return [...preflight, ...(("warnings" in result && result.warnings) || [])];
+}
+
+export async function changeOptions(run: GroupRun, cluster: LoopbackCluster): Promise<void> {
+  await cluster.writeConfig(buildClusterOptions(run.finalOptions).config ?? {});
+  await cluster.putIntent({});
+  const primary = await cluster.waitForPrimary();
+  for (const [name, value] of Object.entries(run.group.options.changed))
+    await waitUntil(
+      `the new value of ${name}`,
+      async () => (await primary.sql(`SHOW GLOBAL VARIABLES LIKE '${name}'`))[0]?.["Value"] === value,
+    );
+}
+
+/** A new primary enables events shortly after it opens. If it never does, the comparison names them. */
+export async function observeNewPrimary(
+  run: GroupRun,
+  primary: LoopbackInstance,
+  { facts }: Expectation,
+): Promise<Fact[]> {
+  const enabled = facts.filter(({ kind, value }) => kind === "event status" && value === "ENABLED");
+  const sql = "SELECT 1 FROM information_schema.events WHERE status = 'ENABLED'";
+  await waitUntil(
+    "the events",
+    async () => (await primary.sql(sql)).length >= enabled.length,
+    EVENT_TIMEOUT_MS,
+  ).catch(() => undefined);
+  return run.observe(getLogin(primary));
+}
+
+/** A table may stay unencrypted only if a rebuild could change its generated values or timestamps. */
+async function checkEncryption(run: GroupRun, primary: LoopbackInstance): Promise<void> {
+  const tables = await primary.sql(
+    `SELECT table_name name, MAX(generation_expression <> '') OR MAX(data_type = 'timestamp') mayChange
+     FROM information_schema.tables JOIN information_schema.columns USING (table_schema, table_name)
+     WHERE table_schema LIKE 'case%' AND create_options NOT LIKE '%ENCRYPTION%' GROUP BY 1`,
+  );
+  for (const { name, mayChange } of tables)
+    if (mayChange) console.log(`  encrypt: refused to rebuild ${name}`);
+    else run.addFault("encrypt", `${name} is not encrypted`);
+}
+
+/** Starts a new cluster on a volume that a Job has filled, and returns what its clients see. */
+export async function observeVolume(
+  run: GroupRun,
+  volume: string,
+  expected: Expectation,
+  overrides: LoopbackClusterOptions = {},
+): Promise<Fact[]> {
+  const cluster = await startRelaxedCluster({
+    ...buildClusterOptions(run.finalOptions),
+    subnet: SUBNETS.restored,
+    clusterId: "7d3c1a52-0000-4000-8000-000000000151",
+    restoredVolume: volume,
+    ...overrides,
+  });
+  try {
+    const primary = await initialiseCluster(cluster, STEP_TIMEOUT_MS);
+    if (overrides.encryptionKey !== undefined) await checkEncryption(run, primary);
+    return await observeNewPrimary(run, primary, expected);
+  } finally {
+    await cluster.close();
+  }
+}
