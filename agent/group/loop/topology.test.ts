@@ -261,7 +261,9 @@ test("after an in-place restore, the old group never reopens and its members clo
   records.set(restored, swapped.durable);
   all.set(first.name, restored);
   await startAgent(restored);
-  await waitUntil("the restored member is the leader", () => restored.topology.canCommit(), LIMIT_MS);
+  await waitUntil("the restored member waits for the commit", () =>
+    restored.topology.report().phase.includes("the cluster is stopped"),
+  );
 
   intent = { ...intent, stopped: false, clusterId: NEXT, formerClusterIds: [FAKE_GROUP_CLUSTER_ID] };
   await waitUntil("the old group has dissolved", () => first.group.members.length === 0);

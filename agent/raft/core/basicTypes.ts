@@ -28,6 +28,8 @@ export interface RaftIntent {
   readonly initialised: boolean;
   /** The pods are about to stop: the leader does not transfer leadership, and no member becomes a candidate. */
   readonly stopped?: boolean;
+  /** The cluster is `stopped` for a data swap (dataSwap.ts). */
+  readonly isSwapPending?: boolean;
   /** A diverged replica is cloned from another member automatically. */
   readonly rebuildDiverged?: boolean;
   /** This member's instance is being rebuilt, so an empty volume must be cloned. */

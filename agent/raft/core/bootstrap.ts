@@ -57,7 +57,7 @@ export function onIntentReceived(
     members,
     initialised,
     since,
-    ...(stopped === true && { stopped }),
+    ...(stopped === true && { stopped, isSwapPending: event.isSwapPending }),
     ...(rebuildDiverged === true && { rebuildDiverged }),
     ...(event.isRebuilding === true && { isRebuilding: true }),
     ...(restored === true && { restored }),

@@ -16,6 +16,7 @@ import {
   listVoters,
 } from "./state";
 import { getLastResortDeadline } from "./corruption";
+import { detachFromLeader } from "./dataSwap";
 import { isInElectionBackoff, scheduleElectionAfterBackoff } from "./electionBackOff";
 import { becomeLeader } from "./leader";
 import { getStalledLeaderDeadline, isWaitingForStalledLeader, postponeElection } from "./leaderStall";
@@ -38,6 +39,7 @@ import type {
 /** The election timeout has passed without a leader, or it is time to repeat a pre-vote. */
 export function onElectionTimeout(state: RaftState, input: RaftStepInput): RaftStepResult {
   const next = resetElectionTimer(state, input);
+  if (next.intent?.isSwapPending === true) return detachFromLeader(next);
   if (next.role.role === "leader" || !canBeCandidate(next) || next.intent?.stopped === true)
     return withoutActions(next);
   if (isWaitingForStalledLeader(next, input))

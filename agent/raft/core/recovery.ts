@@ -156,6 +156,7 @@ function follow(state: RaftState, role: FollowerRole, heard: HeartbeatMessage): 
           previousReceivedTerm: receivedTerm,
         },
         acknowledging: acknowledge || current.acknowledging,
+        isReceiverStopped: false,
       },
       [...stopActions, startMysqldAction(current, buildFollowAction(state, role, heard))],
     ],

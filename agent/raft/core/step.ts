@@ -302,8 +302,13 @@ const messageHandlers: MessageHandlers = {
 /** A `follow` that was requested in the meantime runs after the stop, so the member may acknowledge again. */
 function recordReceiverStopped(state: RaftState, received: string): RaftState {
   const { role } = state;
-  const follows = role.role === "follower" && role.followStatus === "requested" && role.acknowledge === true;
-  return { ...state, received, acknowledging: follows };
+  const follows = role.role === "follower" && role.followStatus === "requested";
+  return {
+    ...state,
+    received,
+    acknowledging: follows && role.acknowledge === true,
+    isReceiverStopped: !follows,
+  };
 }
 
 /** Chooses the next marker's GTID and starts writing it. */

@@ -353,6 +353,8 @@ export interface RaftState {
   >;
   /** Members outside the configuration that replicate (learners). */
   readonly nonVoters: readonly NonVotingMember[];
+  /** The receiver was stopped, and no `follow` action has been requested since. */
+  readonly isReceiverStopped?: boolean;
   /** This member's receiver may be running and acknowledging. */
   readonly acknowledging: boolean;
   readonly shuttingDown: boolean;

@@ -19,7 +19,7 @@ import type { ActiveWriteThrottle } from "./catchUp";
 import { getLeaseEnd } from "./member";
 import { buildMembershipChangeStatus, buildPeerStatuses } from "./peerStatus";
 import { getStartOrPromotionError, describeRaftPhase } from "./phase";
-import { mayStillAcceptWrites } from "./swapReadiness";
+import { isClosed } from "./swapReadiness";
 import type { ServingStateInput } from "./serving";
 
 export interface RaftStatusInput extends ServingStateInput {
@@ -47,7 +47,7 @@ export function buildRaftStatusReport(input: RaftStatusInput): TopologyStatusRep
     connectionLimitMessage,
   };
   return {
-    closed: state.intent?.stopped === true && !mayStillAcceptWrites(state),
+    closed: isClosed(state),
     membership: buildMembershipChangeStatus(state, now, wallClockMs),
     waitsFor: describeMembershipWait(state, now),
     secondZone: buildZoneDurabilityStatus(state, now),

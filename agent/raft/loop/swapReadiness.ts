@@ -1,4 +1,5 @@
 /** Determines whether a member's data directory can be swapped for an in-place restore. */
+import { isDetachedFromLeader } from "../core/dataSwap";
 import type { RaftState } from "../core/types";
 import type { DataSwapReadiness } from "../../topology/topology";
 
@@ -8,8 +9,13 @@ export const getDataSwapReadiness = (state: RaftState): DataSwapReadiness => ({
 });
 
 /** A primary that has stepped down counts until its fence has finished. */
-export const mayStillAcceptWrites = ({ role, writable, fencing }: RaftState): boolean =>
+const mayStillAcceptWrites = ({ role, writable, fencing }: RaftState): boolean =>
   role.role === "leader" || writable || fencing;
+
+export const isClosed = (state: RaftState): boolean =>
+  state.intent?.stopped === true &&
+  !mayStillAcceptWrites(state) &&
+  (state.intent.isSwapPending !== true || isDetachedFromLeader(state));
 
 function findSwapBlocker(state: RaftState): string | undefined {
   const { durable, intent, dataless, shuttingDown } = state;

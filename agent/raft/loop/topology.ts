@@ -227,7 +227,8 @@ class RaftTopology implements ReplicationTopology {
     const { stopped, rebuildDiverged, restored, zones, lossy } = intent;
     const tuning = computeElectionTuning(timing, autoFailover);
     const isRebuilding = intent.rebuilding?.includes(this.options.instance);
-    const policy = { isRebuilding, stopped, rebuildDiverged, restored, zones, lossy, tuning };
+    const isSwapPending = intent.pendingClusterId !== undefined;
+    const policy = { isRebuilding, isSwapPending, stopped, rebuildDiverged, restored, zones, lossy, tuning };
     this.runner.post({ type: "intent", clusterId, formerClusterIds, members, initialised, ...policy });
   }
 

@@ -9,6 +9,7 @@ import {
   type InPlaceRestoreResponse,
   type InPlaceRestoreRequest,
 } from "../../../api/wire/restore";
+import { parseDurationMs } from "../../../api/kinds/duration";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import { formatAdmissionDenial } from "../../../api/kinds/problem";
@@ -385,6 +386,7 @@ function buildSwapInput(context: ReconcileContext, restore: MySQLRestore): DataS
   return {
     restore,
     clusterId,
+    electionTimeoutMs: parseDurationMs(context.cluster.spec.failover.electionTimeout),
     revokedClusterIds: listRevokedClusterIds(context.cluster, members.statuses),
     instances,
     members,

@@ -21,6 +21,7 @@ export interface DataSwapInput {
   readonly members: ClusterMembers;
   /** A `waitsFor` phrase for an activity that must finish first. */
   readonly blockingActivity?: string;
+  readonly electionTimeoutMs: number;
   readonly now: Date;
 }
 
@@ -122,14 +123,16 @@ export function decideStepDuringDataSwap(situation: DataSwapInput): DataSwapStep
 
 const ABANDON_ADVICE = "To abandon the swap and resume with the data from before it, delete the MySQLRestore";
 
-function decideWhileClosing({ restore, members, now }: DataSwapInput): DataSwapStep {
+function decideWhileClosing({ restore, members, electionTimeoutMs, now }: DataSwapInput): DataSwapStep {
+  // A replica stops its receiver after an election timeout, which it lengthens on a slow network.
+  const timeoutMs = Math.max(CLOSE_TIMEOUT_MS, 10 * electionTimeoutMs);
   const { swap = {} } = restore.status ?? {};
   const open = members.electable.filter(({ member }) => !hasAcknowledgedClosure(member, swap.clusterId));
   if (open.length === 0) return { action: "requestSwap" };
   const sinceMs = now.getTime() - Date.parse(swap.closedTime ?? "");
-  const reason = `${joinInstanceNames(open)} did not stop serving within ${CLOSE_TIMEOUT_MS / 1_000} seconds`;
+  const reason = `${joinInstanceNames(open)} did not stop serving within ${timeoutMs / 1_000} seconds`;
   // A rollback has nothing to reopen, because the restored data cannot be served.
-  return swap.failure === undefined && sinceMs > CLOSE_TIMEOUT_MS
+  return swap.failure === undefined && sinceMs > timeoutMs
     ? { action: "reopen", reason }
     : wait(`${joinInstanceNames(open)} to stop serving for the data swap`);
 }

@@ -189,6 +189,7 @@ test("an abandoned revert is undone by its member, which loses no write and keep
     [earlier, later],
   );
   expect([Object.values(lostByInstance), divergentInstances]).toEqual([[0, 0, 0], []]);
+  expect(await countRowsPerMember("since"), "rows replicated from the uncommitted data").toEqual([0, 0, 0]);
   expect(listStagedFiles()).toEqual(["former"]);
 });
 
