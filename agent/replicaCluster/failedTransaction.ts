@@ -10,6 +10,7 @@ import { getErrorMessage } from "../../utils/errorMessage";
 import { redactMysqlError } from "../mysqld/server";
 import { getMysqlErrorNumber, isStatementRejected, type MysqlSession } from "../mysqld/connections/session";
 import type { SiteChannelState } from "./channel";
+import { buildUserDataSessionSql, SET_SESSION_OPTIONS_SQL } from "../mysqld/connections/connect";
 
 type Channel = Pick<
   SiteChannelState,
@@ -91,9 +92,11 @@ export class FailedTransactionSkipper {
     const session = this.dependencies.session();
     try {
       await session.batch([
+        buildUserDataSessionSql(),
         `SET SESSION gtid_next=${quoteString(gtid)}`,
         ...buildReplacementTransaction(statements),
         "SET SESSION gtid_next='AUTOMATIC'",
+        SET_SESSION_OPTIONS_SQL,
       ]);
     } catch (error) {
       // Ending the session rolls back the transaction and releases the GTID.

@@ -4,7 +4,7 @@
  * dataOptions.test.ts gives the reason for each option that is not listed. Pure.
  */
 import { DEFAULT_SQL_MODE } from "./initialData";
-import { findMysqlOptionInfo, toBareOptionName } from "./options";
+import { toBareOptionName } from "./options";
 import { quoteString } from "./quote";
 
 /** Values by their name in my.cnf. An absent option has its value from DATA_OPTION_DEFAULTS. */
@@ -41,7 +41,7 @@ export const FULL_TEXT_OPTION_DEFAULTS: DataOptions = {
   ngram_token_size: "2",
 };
 
-/** The values in a cluster that does not set the options. */
+/** The values in a cluster that does not set the options. Backups omit them, so they must never change. */
 export const DATA_OPTION_DEFAULTS: DataOptions = {
   ...DATA_FORMAT_DEFAULTS,
   ...EXPRESSION_OPTION_DEFAULTS,
@@ -109,34 +109,12 @@ export function parseDataOptions(rows: readonly Readonly<Record<string, unknown>
   );
 }
 
-/** Returns an assignment for a SET statement, such as `time_zone='+09:00'`. */
-export function formatOptionAssignment(name: string, value: string): string {
-  const variable = toVariableName(name);
-  if (/^\d+$/.test(value)) return `${variable}=${value}`;
-  // MySQL shows an unset stopword table as an empty string, but accepts only NULL.
-  if (value === "" && findMysqlOptionInfo(name)?.type === "text") return `${variable}=NULL`;
-  return `${variable}=${quoteString(value)}`;
-}
-
 /** These modes change the value of an expression, and neither its syntax nor which stored values are accepted. */
 export const EXPRESSION_SQL_MODES = [
   "NO_UNSIGNED_SUBTRACTION",
   "PAD_CHAR_TO_FULL_LENGTH",
   "TIME_TRUNCATE_FRACTIONAL",
 ];
-
-/**
- * Returns the assignments for SET SESSION with which a session computes the same generated values as a server
- * with `options`. They include the time zone, so a TIMESTAMP literal in UTC needs the suffix +00:00.
- * @param sqlModes the modes that the session itself needs
- */
-export function buildExpressionSettings(options: DataOptions, sqlModes: readonly string[] = []): string[] {
-  const serverModes = getDataOption(options, "sql_mode").toUpperCase().split(",");
-  const modes = [...sqlModes, ...EXPRESSION_SQL_MODES.filter((mode) => serverModes.includes(mode))];
-  return Object.keys(EXPRESSION_OPTION_DEFAULTS).map((name) =>
-    formatOptionAssignment(name, name === "sql_mode" ? modes.join(",") : getDataOption(options, name)),
-  );
-}
 
 /** The options that a cluster needs in order to use existing indexes, generated values and grants correctly. */
 const LASTING_OPTIONS = [
@@ -145,7 +123,7 @@ const LASTING_OPTIONS = [
 ];
 
 /** Gives one spelling to the values in my.cnf and those that a server reports. */
-function normaliseOption(options: DataOptions, name: string): string {
+export function normaliseOption(options: DataOptions, name: string): string {
   const value = getDataOption(options, name).toUpperCase();
   if (name === "sql_mode") return EXPRESSION_SQL_MODES.filter((mode) => value.includes(mode)).join();
   if (name === "default_time_zone")

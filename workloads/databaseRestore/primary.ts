@@ -47,6 +47,8 @@ export async function withPrimarySession<T>(
   // A broken connection also fails the running statement.
   connection.on("error", () => undefined);
   try {
+    // Literals and commits must not depend on the cluster's defaults, such as NO_BACKSLASH_ESCAPES.
+    await connection.query("SET SESSION sql_mode='', autocommit=1, explicit_defaults_for_timestamp=ON");
     return await work(async (statement) => {
       const [rows] = await connection.query(statement);
       return Array.isArray(rows) ? (rows as SqlResultRow[]) : [];

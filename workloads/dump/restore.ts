@@ -119,14 +119,16 @@ export async function restoreLogicalBackup(
 }
 
 /**
- * Generated values and grants keep their meaning only under the source's options. The file format and the
- * full-text indexes must suit the cluster that will use them.
+ * Generated values and grants keep their meaning only under the source's options. The file format, the
+ * full-text indexes and generated primary keys must suit the cluster that will use them.
  */
 function selectLoadOptions(manifest: DumpManifest, target: DataOptions | undefined): DataOptions {
   const source = getBackupDataOptions(manifest, target);
   if (target === undefined) return source;
   const isFromTarget = (name: string): boolean =>
-    name in DATA_FORMAT_DEFAULTS || name in FULL_TEXT_OPTION_DEFAULTS;
+    name in DATA_FORMAT_DEFAULTS ||
+    name in FULL_TEXT_OPTION_DEFAULTS ||
+    name === "sql_generate_invisible_primary_key";
   return Object.fromEntries([
     ...Object.entries(source).filter(([name]) => !isFromTarget(name)),
     ...Object.entries(target).filter(([name]) => isFromTarget(name)),
@@ -146,6 +148,8 @@ const buildReplicaStatements = ({ gtids }: DumpManifest): readonly string[] => [
 /** Accepts any table that the source server had, even if it predates a stricter rule of the cluster. */
 export const LENIENT_SCHEMA_OPTIONS: JobMysqldOptions = {
   innodb_strict_mode: "OFF",
+  // A dump states every default, and MySQL would otherwise add its own.
+  explicit_defaults_for_timestamp: "ON",
   // The `loose` prefix is needed because a series without this rule would exit on the unknown option.
   loose_restrict_fk_on_non_standard_key: "OFF",
   sql_require_primary_key: "OFF",

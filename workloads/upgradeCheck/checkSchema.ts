@@ -15,13 +15,14 @@ import { tryPreparing, type DialectQuery } from "../migration/trial/dialect";
 import { runSchemaTrial, type SchemaTrialFailure } from "../migration/trial/schemaTrial";
 import type { LoggingDependencies } from "../job/dependencies";
 import { buildSchemaCheckResult, truncateSchemaCheckResult, type SourceFacts } from "./report";
+import { parseDataOptions, SHOW_DATA_OPTIONS } from "../../api/mysql/dataOptions";
 
 /** Stands in for every definer, because an upgrade does not change what the accounts may do. */
 const DEFINER = "porpoise_definer";
 const CREATE_DEFINER = [`CREATE USER ${DEFINER} ACCOUNT LOCK`, `GRANT ALL ON *.* TO ${DEFINER}`];
 
-/** The settings that decide whether an existing definition is valid. */
-const COPIED_OPTIONS = ["lower_case_table_names", "innodb_page_size", "sql_mode"];
+/** An upgrade keeps existing tables without a primary key as they are. */
+const KEYLESS_TABLE_OPTIONS = { sql_require_primary_key: "OFF", sql_generate_invisible_primary_key: "OFF" };
 
 /** The Job's account may not have reached MySQL yet, or a failover may be in progress. */
 const LOGIN_ATTEMPTS = 60;
@@ -40,10 +41,10 @@ export async function checkSchemaForUpgrade(
       `the image contains MySQL ${version}, not ${series}. Specify an image of MySQL ${series}`,
     );
   const { options, schema } = await withPrimary(config, signal, async (primary) => {
-    const variables = await primary.readVariables(COPIED_OPTIONS);
+    const variables = parseDataOptions(await primary.queryRows(SHOW_DATA_OPTIONS));
     const lowerCaseTableNames = variables["lower_case_table_names"] ?? "0";
     return {
-      options: variables,
+      options: { ...variables, ...KEYLESS_TABLE_OPTIONS },
       schema: await readExternalSchema(primary, { series, lowerCaseTableNames, owner: DEFINER }),
     };
   });

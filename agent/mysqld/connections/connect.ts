@@ -7,6 +7,8 @@
  */
 import { createConnection, type Connection, type ConnectionOptions } from "mysql2/promise";
 import { withTimeout } from "../../runtime/timeout";
+import { EXPRESSION_SQL_MODES } from "../../../api/mysql/dataOptions";
+import { quoteString } from "../../../api/mysql/quote";
 
 /** Applies once to connecting and once to the first statement. */
 export const MYSQL_CONNECT_TIMEOUT_MS = 5_000;
@@ -44,6 +46,17 @@ const SESSION_OPTIONS: Readonly<Record<string, string | number>> = {
 export const SET_SESSION_OPTIONS_SQL = `SET SESSION ${Object.entries(SESSION_OPTIONS)
   .map(([name, value]) => `${name}=${value}`)
   .join(", ")}`;
+
+/**
+ * Makes a session compute users' generated values as a client with the server's defaults does. It inherits the
+ * other options that affect expressions anyway. SET_SESSION_OPTIONS_SQL reverses this.
+ */
+export function buildUserDataSessionSql(...sqlModes: readonly string[]): string {
+  const inherited = EXPRESSION_SQL_MODES.map(
+    (mode) => `IF(FIND_IN_SET('${mode}', @@global.sql_mode), '${mode}', NULL)`,
+  );
+  return `SET SESSION time_zone=DEFAULT, sql_mode=CONCAT_WS(',', ${[...sqlModes.map(quoteString), ...inherited].join(", ")})`;
+}
 
 /**
  * Opens a connection whose session does not depend on the user's options. `onAccepted` receives the

@@ -32,6 +32,7 @@ export interface MysqlSessionOptions {
 interface OpenConnection {
   readonly connection: Connection;
   readonly id: number;
+  timeZone: typeof UTC | "DEFAULT";
   /**
    * Pending queries, which are rejected when the session is aborted or the connection breaks. mysql2 never
    * settles the queries of a destroyed connection.
@@ -40,6 +41,15 @@ interface OpenConnection {
   /** Rejects the pending queries, and makes the next query reconnect. */
   readonly onClosed: (error: Error) => void;
 }
+
+const UTC = "'+00:00'";
+
+/**
+ * MySQL logs the session's time zone with these statements. An applier keeps that zone for later transactions
+ * that log none, so UTC would change users' generated values on replicas and in a replay (ADR 106).
+ */
+const LOGS_TIME_ZONE =
+  /^((CREATE|ALTER) (USER|ROLE)|(INSERT|REPLACE|UPDATE)( IGNORE)?( INTO)? porpoise\.(term|site|ask)) /;
 
 export class MysqlSession {
   private connectionPromise: Promise<OpenConnection> | undefined;
@@ -76,7 +86,11 @@ export class MysqlSession {
   ): Promise<readonly (readonly SqlRow[])[]> {
     const sql = statements.join(";\n");
     const open = await this.open();
-    const response = open.connection.query(sql);
+    const timeZone = statements.some((one) => LOGS_TIME_ZONE.test(one)) ? "DEFAULT" : UTC;
+    // DEFAULT is set every time, because the server's default changes during its startup.
+    const setup = timeZone === UTC && open.timeZone === UTC ? [] : [`SET SESSION time_zone=${timeZone}`];
+    open.timeZone = timeZone;
+    const response = open.connection.query([...setup, sql].join(";\n"));
     // If a statement is running, mysql2 reports a network error to it alone, and the connection emits no event.
     response.catch((error: unknown) => {
       if (isFatalError(error)) open.onClosed(error);
@@ -87,7 +101,8 @@ export class MysqlSession {
         : setTimeout(() => this.abort(new QueryTimeoutError(sql, limitMs)), limitMs);
     try {
       const [result] = await open.pendingQueries.wait(response);
-      return (statements.length > 1 ? (result as unknown[]) : [result]).map(extractRows);
+      const results = setup.length + statements.length > 1 ? (result as unknown[]) : [result];
+      return results.slice(setup.length).map(extractRows);
     } finally {
       clearTimeout(timer);
     }
@@ -189,7 +204,7 @@ export class MysqlSession {
     };
     connection.on("error", (error) => onClosed(error instanceof Error ? error : new Error(String(error))));
     connection.on("end", () => onClosed(new Error("mysqld closed the connection")));
-    return { connection, id: connection.threadId, pendingQueries, onClosed };
+    return { connection, id: connection.threadId, timeZone: UTC, pendingQueries, onClosed };
   }
 }
 

@@ -8,7 +8,11 @@ import type { BinlogKeyLookup } from "../../binlog/encrypted";
 import { openBinlogReader, type BinlogFileReader } from "../../binlog/scan";
 import type { MysqlSession } from "../../mysqld/connections/session";
 import type { RowChangeEvent } from "./rollbackPlan";
-import { invertRowEvent } from "./invertRowEvent";
+import { RollbackImpossibleError, invertRowEvent } from "./invertRowEvent";
+import { buildUserDataSessionSql } from "../../mysqld/connections/connect";
+import { readMappedTable } from "../../../api/mysql/events";
+import { quoteQualifiedName } from "../../../api/mysql/quote";
+import { analyseExpressions } from "../../../lib/sqlDump/expressions";
 
 /** The amount of binary log per round trip. */
 const BATCH = { bytes: 256 * 1024, events: 200 };
@@ -44,11 +48,12 @@ export async function rollBackRowChanges(
   }: { readonly initialStatement: string; readonly keys: BinlogKeyLookup | undefined },
 ): Promise<void> {
   try {
+    await assertSessionIndependent(session, changes);
     const [oldest] = changes;
     if (oldest)
       await session.query(await withBinlog(oldest.file, keys, readFormatDescription), BATCH_TIMEOUT_MS);
     await session.batch(
-      [RESET_GTID_NEXT_SQL, CONNECTION_GUARD.mark, "BEGIN", initialStatement],
+      [RESET_GTID_NEXT_SQL, CONNECTION_GUARD.mark, buildUserDataSessionSql(), "BEGIN", initialStatement],
       BATCH_TIMEOUT_MS,
     );
     for (const batch of batchInReverse(changes)) {
@@ -59,6 +64,28 @@ export async function rollBackRowChanges(
   } finally {
     // Closing the connection rolls back uncommitted work and clears the session state that BINLOG has set.
     session.abort(new Error("the rollback has ended"));
+  }
+}
+
+/**
+ * mysqld evaluates expressions again when it applies a row, and the binary log does not say under which settings
+ * the earlier row was written. Other settings would change generated values and corrupt their indexes (ADR 106).
+ * @throws RollbackImpossibleError
+ */
+async function assertSessionIndependent(
+  session: MysqlSession,
+  changes: readonly RowChangeEvent[],
+): Promise<void> {
+  const mapped = [...new Set(changes.map(({ tableMap }) => tableMap))].map(readMappedTable);
+  for (const table of new Set(mapped.map(({ db, name }) => quoteQualifiedName(db, name)))) {
+    const { "Create Table": definition } = await session.row(`SHOW CREATE TABLE ${table}`, BATCH_TIMEOUT_MS);
+    const element = analyseExpressions(String(definition)).sessionDependent.find(
+      ({ kind }) => kind !== "virtual",
+    );
+    if (element)
+      throw new RollbackImpossibleError(
+        `${element.name} of table ${table} depends on session settings such as the time zone`,
+      );
   }
 }
 

@@ -74,6 +74,21 @@ test("loads the databases alongside the current ones with a Job that has its own
   expect([harness.isClosed(), harness.listAgentRequests]).toEqual([false, []]);
 });
 
+test("passes holdEvents to the Job, and keeps its warnings after the swap", async () => {
+  const warnings = ["Events are held."];
+  harness.createRestore("back", { databases: ["shop"], holdEvents: true });
+  await harness.reconcileTimes(2);
+  await markUsersReady();
+  expect(harness.getJobConfig(harness.jobs()[0])).toMatchObject({ holdEvents: true });
+  await finishJob({ ...SUCCESSFUL_BACKUP_RESULT, warnings });
+  await harness.reconcile();
+  await finishJob({ refused: [] });
+  expect(harness.kube.all("MySQLRestore")).toMatchObject([
+    { status: { phase: "AwaitingConclusion", warnings } },
+  ]);
+  expect(harness.events("RestoreWarning")).toEqual([expect.stringContaining("Events are held.")]);
+});
+
 test("swaps the databases, removes the account and awaits the conclusion", async () => {
   await loadDatabases();
   expect(jobs()).toEqual(["take-back-00000001"]);

@@ -1,6 +1,6 @@
 /** Names the imported tables whose generated values or indexes depend on a setting that may differ. Pure. */
 import {
-  buildExpressionSettings,
+  normaliseOption,
   EXPRESSION_OPTION_DEFAULTS,
   FULL_TEXT_OPTION_DEFAULTS,
   getDataOption,
@@ -26,14 +26,6 @@ function dependsOnOption(definition: string, option: string): boolean {
   const { usesTimeZone, hasExpressions } = analyseExpressions(definition.replaceAll("\r\n", "\n"));
   if (option === "default_time_zone") return usesTimeZone;
   return hasExpressions && DEPENDENT_SYNTAX[option]?.test(definition) !== false;
-}
-
-/** Equal results mean equal effects. A pod's system time zone is UTC. */
-function normaliseOption(options: DataOptions, option: string): string {
-  const value = getDataOption(options, option);
-  return option === "sql_mode"
-    ? buildExpressionSettings({ sql_mode: value }).join()
-    : value.replace(/^(SYSTEM|(Etc\/)?UTC)$/i, "+00:00");
 }
 
 export function describeSettings({ effects, names, server }: ImportContext): string[] {

@@ -61,10 +61,15 @@ export async function replayBinlogs(datadir: string, context: BinlogReplayOption
   await assertReadable(plan.segments, mysqld);
   const totalBytes = plan.segments.reduce((sum, { bytes }) => sum + bytes, 0);
   dependencies.progress.startPhase("replaying", totalBytes);
-  const relayLogFolder = getReplayLogDirectory(datadir);
-  const sizes = buildReplaySizeOptions(Number(process.env[POD_ENV.memory]) || 0, availableParallelism());
   if ((plan.segments[0]?.dataOptions ?? plan.base.manifest.dataOptions) === undefined)
     dependencies.progress.warn?.(UNRECORDED_OPTIONS_WARNING);
+  await replayOptionRuns(datadir, context);
+}
+
+async function replayOptionRuns(datadir: string, context: BinlogReplayOptions): Promise<void> {
+  const { plan, mysqld, dependencies } = context;
+  const relayLogFolder = getReplayLogDirectory(datadir);
+  const sizes = buildReplaySizeOptions(Number(process.env[POD_ENV.memory]) || 0, availableParallelism());
   const runs = splitIntoOptionRuns(plan, context.assumedOptions);
   const skipGtids = plan.skippedGtids;
   const buildInput = (options?: DataOptions) => ({

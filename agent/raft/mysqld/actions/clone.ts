@@ -29,7 +29,7 @@ import { computeCloneLimitOptions } from "../cloneLimits";
 import { interruptBackupClone } from "../interruptBackup";
 import { queryPeerGtids } from "../peerMysqld";
 import type { MysqldServer } from "../../../mysqld/server";
-import { getMysqlErrorNumber, type SqlRow, type MysqlSession } from "../../../mysqld/connections/session";
+import { getMysqlErrorNumber, type MysqlSession } from "../../../mysqld/connections/session";
 import { findErrantGtids, computeReceivedGtids, selectFirstOfEachSource } from "../gtidSets";
 import { readPrimaryGtids } from "./remoteCluster";
 import { getReplicationAccount } from "../../../mysqld/sql";
