@@ -26,12 +26,13 @@ const backupClusterId = (name: string) => harness.backup(name)?.status?.path?.sp
 const clusterId = () => harness.cluster().metadata.annotations?.["porpoise.dev/cluster-id"];
 
 /** Advances MySQLRestore "back" to just before the swap. */
-async function closeForSwap(): Promise<void> {
+async function closeForSwap(beforeClosing?: () => void): Promise<void> {
   harness.createRestore("back");
   await harness.reconcileTimes(2);
   harness.startJobs();
   harness.finishJob(harness.getRestoreJobName("back"), SUCCESSFUL_BACKUP_RESULT);
   await harness.reconcile();
+  beforeClosing?.();
   harness.openMembers("shop-1");
   await harness.reconcileTimes(2);
   harness.closeMembers();
@@ -72,12 +73,12 @@ describe("backups during an in-place restore", () => {
     expect(backupClusterId("after")).not.toBe(former);
   });
 
-  test("an interrupted backup names the restore as the cause", async () => {
+  test("a copy from the restoring member ends before it can read uncommitted data, and names the restore", async () => {
     harness.createBackup("during");
     await harness.reconcile();
     harness.startJobs();
     await closeForSwap();
-    harness.finishJob(`during-00000001`, { error: "copying from shop-1: it went away." }, 1);
+    expect(harness.backup("during")?.status?.source).toBe("shop-1");
     await harness.reconcile();
     expect(harness.describeBackup("during")).toBe(
       "Failed: MySQLRestore back replaced the cluster's data during the backup.",
@@ -101,9 +102,10 @@ describe("backups during an in-place restore", () => {
     harness.createBackup("early");
     await harness.reconcile();
     const path = harness.backup("early")?.status?.path;
-    await closeForSwap();
-    harness.kube.putStatus(harness.findJobPod("early-00000001")!, { phase: "Pending" });
-    harness.kube.update(harness.backup("early")!, { status: { phase: "Pending" } });
+    await closeForSwap(() => {
+      harness.kube.putStatus(harness.findJobPod("early-00000001")!, { phase: "Pending" });
+      harness.kube.update(harness.backup("early")!, { status: { phase: "Pending" } });
+    });
     await completeSwap();
     harness.openMembers("shop-1");
     await harness.reconcileTimes(2);

@@ -37,16 +37,17 @@ export function decideBackupJobAction(observation: BackupJobObservation): Backup
   if (jobState.kind === "failed")
     return giveUp(isPastDeadline ? "TimedOut" : "Error", interruption ?? jobState.cause);
   if (isPastDeadline) return giveUp("TimedOut", `The backup exceeded its deadline${describeWait(jobState)}.`);
-  // The copy may still finish until the data swap is committed.
-  const lost = (isSwapUncommitted(observation) ? undefined : interruption) ?? describeLostSource(observation);
+  const lost =
+    (mayFinishDuringSwap(observation) ? undefined : interruption) ?? describeLostSource(observation);
   if (jobState.kind === "waiting")
     return lost !== undefined || isOutdated(observation) ? { kind: "restart" } : { kind: "continue" };
   return lost === undefined ? { kind: "continue" } : giveUp("Error", lost);
 }
 
-function isSwapUncommitted({ currentIdentity }: BackupJobObservation): boolean {
-  const { inPlaceRestore, clusterId } = currentIdentity ?? {};
-  return inPlaceRestore?.isSwapping === true && inPlaceRestore.clusterId !== clusterId;
+/** Until the commit, every member except the restoring one still has the cluster's data. */
+function mayFinishDuringSwap({ backup, currentIdentity }: BackupJobObservation): boolean {
+  const { isSwapping = false, clusterId, preRestoreDataOn } = currentIdentity?.inPlaceRestore ?? {};
+  return isSwapping && clusterId !== currentIdentity?.clusterId && backup.status?.source !== preRestoreDataOn;
 }
 
 const giveUp = (reason: BackupFailureReason, message: string): BackupJobAction => ({

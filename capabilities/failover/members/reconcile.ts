@@ -11,6 +11,7 @@ import {
 } from "../../../lib/agentClient/client";
 import { buildAgentIntent, hasOutdatedIntent, buildMemberOnlineConfig } from "../../core/cluster/intent";
 import type { ObservedInstance } from "../../core/cluster/instance";
+import { isAwaitingFinalArchive } from "../../core/cluster/lifecycle/finalArchive";
 import { listRevokedClusterIds } from "../../core/cluster/lifecycle/identity";
 import { findStopBlocker } from "../../core/cluster/lifecycle/stopOrder";
 import type { ObservedClusterState } from "../../core/reconciler/observed";
@@ -93,7 +94,7 @@ async function observeMember(
 
 /**
  * A controller that has just started, or has failed to read the MySQLRestore, knows of no swap. Its intent would
- * revoke one, which only a recorded decision may do (backup/restores/commit.ts).
+ * revoke one, which only a recorded decision may do (backup/restores/commit.ts). The cluster's deletion is one.
  */
 const isSwapUndecided = (
   { cluster }: ReconcileContext,
@@ -101,6 +102,7 @@ const isSwapUndecided = (
   intent: ClusterIntent,
 ): boolean =>
   pendingClusterId !== undefined &&
+  !isAwaitingFinalArchive(cluster) &&
   !namesClusterId(intent, pendingClusterId) &&
   !listRevokedClusterIds(cluster).includes(pendingClusterId);
 
