@@ -9,7 +9,8 @@ import type { SqlQueryFunction } from "../job/mysqld";
 import { buildTableCondition } from "./foreignKeys";
 import { getOppositeDatabaseSet, type DatabaseSwapRequest } from "./moves";
 import type { RestoreScope } from "./record";
-import { isPermanentStatementError, quoteTableName, SWAP_SESSION_SETUP_SQL } from "./storedObjects";
+import { isPermanentStatementError } from "../job/sqlErrors";
+import { quoteTableName, SWAP_SESSION_SETUP_SQL } from "./storedObjects";
 
 const INTEGER_BITS: Readonly<Record<string, number>> = { tinyint: 8, smallint: 16, mediumint: 24, int: 32 };
 

@@ -11,9 +11,8 @@ import { describeLowCounters, raiseIncomingCounters } from "./counters";
 import { buildTableCondition } from "./foreignKeys";
 import { planTableRenames, getOppositeDatabaseSet, type DatabaseSwapRequest } from "./moves";
 import { observeSwap } from "./observeSwap";
+import { isPermanentStatementError, isMysqlServerError } from "../job/sqlErrors";
 import {
-  isPermanentStatementError,
-  isMysqlServerError,
   createStoredObjects,
   quoteTableName,
   buildStoredObjectsQuery,

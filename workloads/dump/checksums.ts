@@ -8,11 +8,11 @@ import type { TableName } from "../../api/mysql/tableName";
 import type { DumpedTableChecksum } from "../../api/wire/backups";
 import { getConnectionSocket, visitRows } from "../../lib/mysqlProtocol/mysql2Client";
 import { readTableColumns, type TableColumn } from "../../lib/sqlDump/table";
-import { isPermanentStatementError } from "../databaseRestore/storedObjects";
+import { isPermanentStatementError } from "../job/sqlErrors";
 import type { JobMysqld } from "../job/mysqld";
 import type { JobProgressTracker } from "../job/progress";
-import { TableChecksum } from "../migration/rowEncoding";
-import { buildRowCopySessionSql, selectField } from "../migration/rows";
+import { TableChecksum } from "./tableChecksum";
+import { buildRowCopySessionSql, selectField } from "./rowFields";
 import { compareChecksums, type TableDifference } from "./differences";
 import { SessionPool } from "./sessionPool";
 

@@ -18,7 +18,7 @@ import { EXTERNAL_SOURCE_PATH } from "../../api/wire/backups";
 import type { LoggingDependencies } from "../job/dependencies";
 import { createTriggers, prepareMigrationTarget } from "./prepareTarget";
 import { summariseMigrationReport } from "./report";
-import { buildRowCopySessionSql } from "./rows";
+import { buildRowCopySessionSql } from "../dump/rowFields";
 import { ExternalServerSession } from "./server";
 import { copyTablesFromSnapshot } from "./parallelCopy";
 import { findFirstSchemaChange, readExternalSchema, type ExternalServerSchema } from "./schema";

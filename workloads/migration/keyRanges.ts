@@ -2,7 +2,8 @@
 import type { Connection, RowDataPacket } from "mysql2/promise";
 import { quoteIdentifier, quoteQualifiedName } from "../../api/mysql/quote";
 import type { DumpedColumn } from "../../lib/sqlDump/literals";
-import { isExactNumberType, type CopiedTable } from "./rows";
+import { isExactNumberType } from "../dump/rowFields";
+import type { CopiedTable } from "./rows";
 import { quoteObjectName } from "./schema";
 import type { ExternalServerSession } from "./server";
 

@@ -1,11 +1,6 @@
 import { expect, test } from "vitest";
-import {
-  buildInsertSyntax,
-  LOAD_DATA_SYNTAX,
-  RowBatchBuilder,
-  TableChecksum,
-  type RowPacket,
-} from "./rowEncoding";
+import { buildInsertSyntax, LOAD_DATA_SYNTAX, RowBatchBuilder, type RowPacket } from "./rowEncoding";
+import { TableChecksum } from "../dump/tableChecksum";
 
 type Row = readonly (string | null)[];
 

@@ -2,70 +2,24 @@
 import { Readable } from "node:stream";
 import type { Connection } from "mysql2/promise";
 import { quoteIdentifier } from "../../api/mysql/quote";
-import {
-  appendUtcOffset,
-  buildColumnLiteralExpression,
-  markOffsetColumns,
-  type DumpedColumn,
-} from "../../lib/sqlDump/literals";
+import { markOffsetColumns, type DumpedColumn } from "../../lib/sqlDump/literals";
 import type { RowSettings } from "../../lib/sqlDump/rowSettings";
 import { getConnectionSocket, visitRows } from "../../lib/mysqlProtocol/mysql2Client";
+import { selectField, type FieldFormat } from "../dump/rowFields";
 import {
   buildInsertSyntax,
   LOAD_DATA_SYNTAX,
   RowBatchBuilder,
   type RowBatch,
   type RowSyntax,
-  type FieldFormat,
-  type GeneratedFields,
-  type TableChecksum,
 } from "./rowEncoding";
+import type { GeneratedFields, TableChecksum } from "../dump/tableChecksum";
 import { quoteObjectName, type ExternalTableDefinition } from "./schema";
 
 export type CopiedTable = Pick<
   ExternalTableDefinition,
   "db" | "name" | "columns" | "storedColumns" | "definition"
 >;
-
-/**
- * QUOTE treats bytes as text in the connection's character set, and every byte is valid in latin1. A range
- * may end at an invalid date. The server waits up to a day for a slow reader, and a session may be idle for
- * weeks while another one copies a table that cannot be split.
- */
-export const buildRowCopySessionSql = ({ isMariadb }: { readonly isMariadb: boolean }): string =>
-  `SET SESSION collation_connection=latin1_bin, character_set_results=binary, time_zone='+00:00', sql_mode='STRICT_ALL_TABLES,ALLOW_INVALID_DATES', sql_select_limit=18446744073709551615, net_write_timeout=86400, wait_timeout=2000000, ${isMariadb ? "max_statement_time=0" : "max_execution_time=0, group_concat_max_len=4294967295"}`;
-
-export const isExactNumberType = (type: string): boolean =>
-  /^((tiny|small|medium|big)?int|decimal)$/.test(type);
-
-/** Whether a value's usual text may not identify it (lib/sqlDump/literals.ts). */
-function needsLiteral({ type, fullType, charset = "" }: DumpedColumn): boolean {
-  if (type !== "enum" && type !== "set") return type === "json";
-  return !/^(utf8|latin1|ascii)/.test(charset) || /[(,]''[,)]/.test(fullType);
-}
-
-interface SelectedField {
-  readonly expression: string;
-  readonly format: FieldFormat;
-}
-
-export function selectField(column: DumpedColumn, isLegacySource: boolean): SelectedField {
-  const { type } = column;
-  const value = quoteIdentifier(column.name);
-  if (isExactNumberType(type) || type === "year") return { expression: value, format: "number" };
-  if (column.needsOffset) return { expression: appendUtcOffset(value), format: "bytes" };
-  // MySQL 5.7 cannot cast to DOUBLE.
-  if (type === "float") return { expression: `CONCAT(${value}*1e0)`, format: "bytes" };
-  if (type === "double") return { expression: `CONCAT(${value})`, format: "bytes" };
-  if (type === "json" && isLegacySource)
-    return {
-      expression: `IF(${value} IS NULL,'NULL',QUOTE(CAST(CAST(${value} AS CHAR CHARACTER SET utf8mb4) AS BINARY)))`,
-      format: "literal",
-    };
-  return needsLiteral(column)
-    ? { expression: buildColumnLiteralExpression(column), format: "literal" }
-    : { expression: value, format: "bytes" };
-}
 
 export interface RowLayout {
   readonly selectSql: string;
