@@ -91,6 +91,10 @@ export const getDataOption = (options: DataOptions, name: string): string =>
 export const toVariableName = (option: string): string =>
   option === "default_time_zone" ? "time_zone" : option;
 
+/** A cluster's limits for clients would otherwise shorten or reject the result of SHOW_DATA_OPTIONS. */
+export const LIFT_SELECT_LIMITS =
+  "SET SESSION sql_select_limit=18446744073709551615, sql_big_selects=ON, max_execution_time=0";
+
 /** Needs no privilege, and omits the variables that the server's series does not have. */
 export const SHOW_DATA_OPTIONS = `SHOW GLOBAL VARIABLES WHERE Variable_name IN (${Object.keys(
   DATA_OPTION_DEFAULTS,

@@ -1,5 +1,6 @@
 /** Finds the data options under which transactions were committed, so that a replay can use the same (ADR 106). */
 import {
+  LIFT_SELECT_LIMITS,
   DATA_OPTION_DEFAULTS,
   parseDataOptions,
   SHOW_DATA_OPTIONS,
@@ -19,6 +20,7 @@ export interface ServerDataOptions {
 export async function readServerDataOptions(endpoint: BinlogSourceEndpoint): Promise<ServerDataOptions> {
   const session = await connectToBinlogSource(endpoint);
   try {
+    await session.queryRows(LIFT_SELECT_LIMITS);
     const values = parseDataOptions(await session.queryRows(SHOW_DATA_OPTIONS));
     const { started } = await session.queryRow(
       "SELECT UNIX_TIMESTAMP() - variable_value started FROM performance_schema.global_status WHERE variable_name = 'Uptime' LIMIT 1",

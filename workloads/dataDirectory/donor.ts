@@ -9,6 +9,7 @@ import { extractPatchVersion } from "../../api/mysql/versions";
 import type { JobMysqldOptions } from "../job/mysqld";
 import type { ReplicationCredentials } from "../job/credentials";
 import {
+  LIFT_SELECT_LIMITS,
   DATA_FORMAT_DEFAULTS,
   parseDataOptions,
   SHOW_DATA_OPTIONS,
@@ -75,6 +76,7 @@ export async function connectToCloneDonor(
 type DonorSettings = Pick<CloneDonor, "version" | "options" | "dataOptions" | "matchingOptions" | "plugins">;
 
 async function readDonorSettings(connection: Connection): Promise<DonorSettings> {
+  await connection.query(LIFT_SELECT_LIMITS);
   const [variables] = await connection.query<RowDataPacket[]>(SHOW_DATA_OPTIONS);
   const dataOptions = parseDataOptions(variables);
   const columns = MATCHING_OPTIONS.map((name) => `@@GLOBAL.${name} ${name}`).join(", ");

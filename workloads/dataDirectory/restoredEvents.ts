@@ -1,13 +1,18 @@
 /** Reports the scheduled events that will run on restored data, or disables them (ADR 106). */
-import { quoteIdentifier, quoteQualifiedName } from "../../api/mysql/quote";
+import { quoteAccountText, quoteString, quoteIdentifier, quoteQualifiedName } from "../../api/mysql/quote";
 import { getErrorMessage } from "../../utils/errorMessage";
-import { buildAlterEventStatements, ENABLING, getEventKey, isSafeToName } from "../dump/events";
 import type { SqlQueryFunction, SqlResultRow } from "../job/mysqld";
 
 const EVENTS = `SELECT event_schema db, event_name name, definer definer, status status, UNIX_TIMESTAMP(last_altered) altered,
-  character_set_client charset, collation_connection collation, options LIKE '%READ ONLY=1%' isReadOnly
+  character_set_client charset, collation_connection collation, options LIKE '%READ ONLY=1%' isReadOnly,
+  @@lower_case_table_names ignoresCase
   FROM information_schema.events JOIN information_schema.schemata_extensions ON schema_name = event_schema
   WHERE status <> 'DISABLED' ORDER BY 1, 2`;
+
+/** The `altered` value that an agent records when it changes the event itself. */
+export const ENABLING = 0;
+
+export const getEventKey = ({ db, name }: SqlResultRow): string => JSON.stringify([db, name]);
 
 const formatName = ({ db, name }: SqlResultRow): string => quoteQualifiedName(String(db), String(name));
 
@@ -24,7 +29,10 @@ export async function reviewRestoredEvents(
 ): Promise<string[]> {
   // Only a prepared XA transaction can hold a lock here, and it never releases it.
   await query("SET SESSION time_zone='+00:00', lock_wait_timeout=1");
-  const events = (await query(EVENTS)).filter(({ db }) => databases?.includes(String(db)) ?? true);
+  const events = (await query(EVENTS)).filter(
+    ({ db, ignoresCase }) =>
+      databases?.some((name) => (Number(ignoresCase) === 0 ? name : name.toLowerCase()) === db) ?? true,
+  );
   const { enabled, unknown } = classifyEvents(events, await readSavedStates(query));
   if (holdEvents) for (const event of enabled) await disableEvent(query, event);
   const describe = (text: string, list: readonly SqlResultRow[]): string[] =>
@@ -83,3 +91,19 @@ async function disableEvent(query: SqlQueryFunction, event: SqlResultRow): Promi
     );
   }
 }
+
+/** Without DEFINER and these character sets the event would take on those of the session. */
+export function buildAlterEventStatements(
+  { db, name, definer, charset, collation }: SqlResultRow,
+  to: "ENABLE" | "DISABLE",
+): string[] {
+  const event = quoteQualifiedName(String(db), String(name));
+  return [
+    `SET character_set_client=${quoteString(String(charset))}, collation_connection=${quoteString(String(collation))}`,
+    `ALTER DEFINER=${quoteAccountText(String(definer))} EVENT ${event} ${to}`,
+  ];
+}
+
+/** In a character set like gbk the bytes of a name could absorb the quote that follows it. */
+export const isSafeToName = ({ db, name, definer, charset }: SqlResultRow): boolean =>
+  String(charset).startsWith("utf8") || /^[ -~]*$/.test(`${String(db)}${String(name)}${String(definer)}`);

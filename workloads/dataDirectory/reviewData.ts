@@ -4,7 +4,6 @@ import { quoteQualifiedName } from "../../api/mysql/quote";
 import { buildXaRollbackSql, formatXid, LIST_PREPARED_XA_SQL } from "../../api/mysql/xa";
 import type { RestoreJobConfig } from "../../api/wire/backups";
 import { analyseExpressions, isIndexElement } from "../../lib/sqlDump/expressions";
-import { ignoresNameCase } from "../dump/databases";
 import type { JobMysqld } from "../job/mysqld";
 import type { JobProgressTracker } from "../job/progress";
 import { reviewRestoredEvents } from "./restoredEvents";
@@ -48,10 +47,9 @@ export async function reviewScratchData(
     progress.warn?.(
       `The restore omits the changes of XA transactions that were prepared but not committed at the recovery target: ${prepared.map(formatXid).join("; ")}.`,
     );
-  const warnings = await server.inOneSession(async (query) => {
-    const names = (await ignoresNameCase(query)) ? databases.map((name) => name.toLowerCase()) : databases;
-    return reviewRestoredEvents(query, { holdEvents, databases: names });
-  });
+  const warnings = await server.inOneSession((query) =>
+    reviewRestoredEvents(query, { holdEvents, databases }),
+  );
   for (const warning of warnings) progress.warn?.(warning);
 }
 

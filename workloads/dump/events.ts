@@ -3,8 +3,13 @@
  * events in `porpoise.event` (agent/mysqld/clients/scheduledEvents.ts), and that table is used to correct their
  * status in the clone that is dumped. No event runs on the clone.
  */
-import { quoteAccountText, quoteQualifiedName, quoteString } from "../../api/mysql/quote";
 import type { SqlResultRow, SqlQueryFunction } from "../job/mysqld";
+import {
+  buildAlterEventStatements,
+  ENABLING,
+  getEventKey,
+  isSafeToName,
+} from "../dataDirectory/restoredEvents";
 
 /** A one-time event whose time has passed (`gone`) may already have run on the primary. */
 const REPLICA_EVENTS = `SELECT event_schema db, event_name name, definer definer, UNIX_TIMESTAMP(last_altered) altered,
@@ -13,11 +18,6 @@ const REPLICA_EVENTS = `SELECT event_schema db, event_name name, definer definer
   FROM information_schema.events WHERE status LIKE '%SIDE\\_DISABLED'`;
 
 const ENABLED_EVENTS = "SELECT `schema` db, name, altered FROM porpoise.event WHERE enabled = 1";
-
-/** The `altered` value that an agent records when it changes the event itself. */
-export const ENABLING = 0;
-
-export const getEventKey = ({ db, name }: SqlResultRow): string => JSON.stringify([db, name]);
 
 /** `query` must run all statements in one session. */
 export async function restoreEventStatuses(query: SqlQueryFunction): Promise<void> {
@@ -41,19 +41,3 @@ export function buildEventStatusStatements(
     return buildAlterEventStatements(event, isOn ? "ENABLE" : "DISABLE");
   });
 }
-
-/** Without DEFINER and these character sets the event would take on those of the session. */
-export function buildAlterEventStatements(
-  { db, name, definer, charset, collation }: SqlResultRow,
-  to: "ENABLE" | "DISABLE",
-): string[] {
-  const event = quoteQualifiedName(String(db), String(name));
-  return [
-    `SET character_set_client=${quoteString(String(charset))}, collation_connection=${quoteString(String(collation))}`,
-    `ALTER DEFINER=${quoteAccountText(String(definer))} EVENT ${event} ${to}`,
-  ];
-}
-
-/** In a character set like gbk the bytes of a name could absorb the quote that follows it. */
-export const isSafeToName = ({ db, name, definer, charset }: SqlResultRow): boolean =>
-  String(charset).startsWith("utf8") || /^[ -~]*$/.test(`${String(db)}${String(name)}${String(definer)}`);
