@@ -16,6 +16,9 @@ import type { CommitStamp, ArchiveTimeline } from "./timeline";
 import type { GtidText } from "../mysql/gtid";
 import type { DataOptions } from "../mysql/dataOptions";
 
+/** The component label of the archiver's pod. */
+export const ARCHIVER_COMPONENT = "archive";
+
 export const ARCHIVE_FOLDER = "log";
 
 export const ARCHIVE_CHECKPOINT_FILE = "reached.json";

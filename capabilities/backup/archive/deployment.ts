@@ -1,7 +1,7 @@
 /** Builds the archiver's Deployment and RBAC objects. Pure. */
 import type { V1Deployment } from "@kubernetes/client-node";
 import { MYSQL_ADMIN_PORT, MYSQL_PORT } from "../../../api/wire/agent";
-import { UPLOAD_REQUEST, type ArchiverConfig } from "../../../api/wire/archive";
+import { ARCHIVER_COMPONENT, UPLOAD_REQUEST, type ArchiverConfig } from "../../../api/wire/archive";
 import type { ArchiveSettings } from "../../../api/kinds/archiveSettings";
 import { getBackupFolder } from "../../../api/kinds/backupFolder";
 import { buildClusterLabels } from "../../../api/kinds/labels";
@@ -31,7 +31,6 @@ import { buildPodPatchRbac } from "../jobs/launch";
 
 export type Deployment = TypedKubeObject<V1Deployment>;
 
-export const ARCHIVER_COMPONENT = "archive";
 /** Allows time to upload the last segment. */
 const GRACE_SECONDS = 30;
 

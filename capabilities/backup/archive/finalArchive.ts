@@ -11,12 +11,12 @@ import {
   subtractGtidSet,
   type GtidSet,
 } from "../../../api/mysql/gtid";
+import { ARCHIVER_COMPONENT } from "../../../api/wire/archive";
 import type { ArchiveState } from "../../../api/wire/archiveState";
 import type { Pod } from "../../../lib/kube/objects";
 import type { FinalArchiveProgress } from "../../core/cluster/lifecycle/finalArchive";
 import type { ReconcileContext } from "../../core/reconciler/context";
 import type { ObservedClusterState } from "../../core/reconciler/observed";
-import { ARCHIVER_COMPONENT } from "./deployment";
 import { ensureArchiver } from "./pod";
 import { isArchiving, parseArchiverState } from "./state";
 import { inspectClosedCluster } from "./closedCluster";

@@ -3,6 +3,7 @@ import type { ArchiveSettings } from "../../../api/kinds/archiveSettings";
 import { getBackupFolder } from "../../../api/kinds/backupFolder";
 import { ANNOTATION, LABEL } from "../../../api/kinds/labels";
 import { resourceNames } from "../../../api/kinds/names";
+import { ARCHIVER_COMPONENT } from "../../../api/wire/archive";
 import { hasExternalCertificate } from "../../core/cluster/secrets/clientCaBundle";
 import { findPodProblem } from "../../core/cluster/pods/podProblem";
 import { describePodBlocker } from "../jobs/podBlockers";
@@ -15,7 +16,6 @@ import type { ReconcileContext } from "../../core/reconciler/context";
 import { readOwnedObject } from "../../core/reconciler/ownedObject";
 import {
   buildArchiverRbac,
-  ARCHIVER_COMPONENT,
   buildArchiverDeployment,
   buildArchiverCommand,
   type ArchiverDeploymentInput,

@@ -22,7 +22,7 @@ import { API_VERSION } from "../../../api/kinds/names";
 import { POD_PATHS } from "../../../api/wire/paths";
 import { formatStoreUrl } from "../../../api/kinds/storeLocation";
 import { locateBackupEncryptionKey, mountBackupEncryptionKey } from "../jobs/jobs";
-import { requestArchiveUpload } from "../archive/uploadRequest";
+import { requestArchiveUpload } from "../jobs/uploadRequest";
 import { buildStoreConfig } from "../jobs/stores";
 import { VOLUME_FILL_PERMISSION, BACKUP_JOB_PERMISSIONS } from "../jobs/permissions";
 import type { SuccessfulJobResult } from "../jobs/progress";

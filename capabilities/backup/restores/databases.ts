@@ -21,7 +21,7 @@ import {
   mountBackupEncryptionKey,
   type BackupJobInput,
 } from "../jobs/jobs";
-import { requestArchiveUpload } from "../archive/uploadRequest";
+import { requestArchiveUpload } from "../jobs/uploadRequest";
 import { scaleJobLimits } from "../jobs/resources";
 import { ensureJob } from "../jobs/launch";
 import { ensureFullStop } from "../jobs/progress";

@@ -22,7 +22,7 @@ import {
   type BackupJobInput,
 } from "../jobs/jobs";
 import { ensureJobDependencies, ensureJob, grantProgressReporting, readJob, removeJob } from "../jobs/launch";
-import { requestArchiveUpload } from "../archive/uploadRequest";
+import { requestArchiveUpload } from "../jobs/uploadRequest";
 import { extendJobDeadline } from "../jobs/deadline";
 import { scaleJobLimits } from "../jobs/resources";
 import { observeJob } from "../jobs/observe";

@@ -9,7 +9,7 @@ import type {
   SearchRequest,
   TransactionChange,
 } from "../../../api/wire/transactionSearch";
-import { ARCHIVER_COMPONENT } from "../../../capabilities/backup/archive/deployment";
+import { ARCHIVER_COMPONENT } from "../../../api/wire/archive";
 import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 import { CliTestHarness } from "../../../test/kit/plugin/cliHarness";
 import { formatRestoreCommand, formatTransactionLine } from "../transactions/format";

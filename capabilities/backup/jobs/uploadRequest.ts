@@ -5,13 +5,12 @@ import { ANNOTATION, LABEL } from "../../../api/kinds/labels";
 import { MYSQLCLUSTER_KIND, type MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { API_VERSION } from "../../../api/kinds/names";
 import { joinStorePath } from "../../../api/kinds/storeLocation";
-import { UPLOAD_REQUEST } from "../../../api/wire/archive";
+import { ARCHIVER_COMPONENT, UPLOAD_REQUEST } from "../../../api/wire/archive";
 import type { RestoreJobConfig } from "../../../api/wire/backups";
 import { toObjectRef, type Pod } from "../../../lib/kube/objects";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import { resolvePeerAgent } from "../../core/lookups/siteClients";
 import type { ReconcileContext } from "../../core/reconciler/context";
-import { ARCHIVER_COMPONENT } from "./deployment";
 
 /** Call this just before the Job is created. It never fails, because a restore must not depend on its source. */
 export async function requestArchiveUpload(
