@@ -305,10 +305,14 @@ test("generated values survive an export, or their tables and columns are named"
     "app",
   ]);
   expect(await load("app", await text(foreign.output))).toMatch(
-    /time zone \+00:00.* FORCE, ALGORITHM=COPY .*: app\.t\.$/,
+    /time zone \+00:00.* INSERT … SELECT .*: app\.t\.$/,
   );
   expect(await sql("app", read)).toBe("");
-  expect(await sql("app", `ALTER TABLE t FORCE, ALGORITHM=COPY; ${read}`)).toBe("2026-03-01");
+  await sql(
+    "app",
+    "CREATE TABLE n LIKE t; INSERT n (ts) SELECT ts FROM t; DROP TABLE t; RENAME TABLE n TO t",
+  );
+  expect(await sql("app", read)).toBe("2026-03-01");
 
   await sql("app", "SET time_zone='-08:00'; INSERT t (ts) VALUES ('2026-03-01 23:00')");
   expect(await load("app", await dump("app"))).toMatch(/^These generated columns .*: app\.t\.day\.$/);
