@@ -5,6 +5,7 @@
 import { isAboutMembers, NEXT_STEP_INTRODUCTION } from "../../../api/kinds/conditions";
 import { usesEphemeralStorage } from "../../../api/kinds/ephemeralStorage";
 import { readFencedInstances } from "../../../api/kinds/fences";
+import { listInstanceNames } from "../../../api/kinds/mysqlcluster";
 import { resourceNames } from "../../../api/kinds/names";
 import { formatQuantity, parseQuantity } from "../../../api/kinds/quantity";
 import { listExtraVolumes } from "../../../api/plan/extraVolumes";
@@ -353,12 +354,25 @@ function adviseFailover(facts: ClusterStatusContext, conditions: readonly Cluste
       one.type === "Available" && one.status === "False" && (isAboutMembers(one) || one.reason === "Stopped"),
   );
   if (!isDown || !hasLasted(cluster.status?.unavailableSince, ELECTION_GRACE_MS, now)) return undefined;
-  if (members.needsRecovery) return adviseRecovery(facts);
+  if (members.needsRecovery) return adviseFormerSize(facts) ?? adviseRecovery(facts);
   const candidate = listMembers(facts).find(({ canTakeOver }) => canTakeOver);
   if (cluster.spec.failover.auto || !candidate) return undefined;
   return {
     message: "Let the members elect a primary, because spec.failover.auto is false.",
     command: formatCommand(facts, `porpoise failover ${candidate.name}`),
+  };
+}
+
+/** A cluster that is re-created with fewer instances starts no pods for the other voters, whose volumes are retained. */
+function adviseFormerSize(facts: ClusterStatusContext): NextStep {
+  const { cluster, members } = facts;
+  const omitted = members.missingVoters.filter((name) => !members.getAssessment(name)).sort();
+  const instances = cluster.spec.instances + omitted.length;
+  const names = listInstanceNames({ ...cluster, spec: { ...cluster.spec, instances } });
+  if (omitted.length === 0 || !omitted.every((name) => names.includes(name))) return undefined;
+  return {
+    message: `The spec omits voters that the cluster still needs: ${omitted.join(", ")}. Start them on their retained volumes, which loses nothing, and scale in once there is a primary.`,
+    command: formatPatch(facts, { instances }),
   };
 }
 
