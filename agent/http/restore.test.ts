@@ -34,7 +34,8 @@ const findBlocker = (
   state: RaftState,
   take: "prepared" | "former",
   directories: InactiveDataDirectories,
-): string | undefined => findDataSwapBlocker("shop-0", getDataSwapReadiness(state), { take }, directories);
+): string | undefined =>
+  findDataSwapBlocker("shop-0", getDataSwapReadiness(state), { take }, directories)?.reason;
 
 describe("rejects a data swap", () => {
   const cases: {
@@ -121,6 +122,11 @@ describe("restore request", () => {
   ])("rejects %j with: %s", async (body, reason) => {
     expect(await handler.handle(body)).toEqual({ status: 400, reason });
     expect(posted).toEqual([]);
+  });
+
+  test("tells the controller by a code that the data to swap in is missing", async () => {
+    const response = await handler.handle({ step: "swap", take: "former", clusterId: ID });
+    expect(response).toMatchObject({ status: 409, code: "DataMissing" });
   });
 
   test("rejects delayed requests from another swap", async () => {

@@ -6,6 +6,8 @@ import { existsSync } from "node:fs";
 import {
   INACTIVE_DATA,
   IN_PLACE_RESTORE_REQUEST_SCHEMA,
+  SWAP_DATA_MISSING,
+  type InPlaceRestoreRefusal,
   type InPlaceRestoreResponse,
   type RestoreSwapRequest,
 } from "../../api/wire/restore";
@@ -36,7 +38,7 @@ export interface InPlaceRestoreDependencies {
   readonly log: AgentLogger;
 }
 
-export interface InPlaceRestoreRejection {
+export interface InPlaceRestoreRejection extends Pick<InPlaceRestoreRefusal, "code"> {
   readonly status: 400 | 409;
   readonly reason: string;
 }
@@ -55,13 +57,13 @@ export function createInPlaceRestoreHandler(ports: InPlaceRestoreDependencies): 
     const { id, clusterId } = topology.member();
     if (clusterId === request.clusterId) return { done: true, keepsAccounts }; // The earlier response was lost.
     if (isDataSwapPending(paths, request.clusterId)) return { done: false, keepsAccounts };
-    const reason = findDataSwapBlocker(
+    const blocker = findDataSwapBlocker(
       getInstanceName(id),
       topology.getSwapReadiness(),
       request,
       findInactiveDirectories(paths),
     );
-    if (reason !== undefined) return { status: 409, reason };
+    if (blocker) return { status: 409, ...blocker };
     // A delayed request must not revive a swap that has been abandoned.
     if (ports.getPendingClusterId() !== request.clusterId)
       return { status: 409, reason: `${getInstanceName(id)} was not closed for this data swap` };
@@ -110,12 +112,16 @@ export function findDataSwapBlocker(
   { blockedReason, wasLastLeader }: DataSwapReadiness,
   { take }: Pick<RestoreSwapRequest, "take">,
   { hasPrepared, hasFormer }: InactiveDataDirectories,
-): string | undefined {
-  if (blockedReason !== undefined) return `${name} ${blockedReason}`;
+): Omit<InPlaceRestoreRejection, "status"> | undefined {
+  if (blockedReason !== undefined) return { reason: `${name} ${blockedReason}` };
   if (take === INACTIVE_DATA.previous)
-    return hasFormer ? undefined : `${name} has no pre-restore data to roll back to`;
-  if (!hasPrepared) return `${name} has no restored data to swap in`;
-  if (hasFormer) return `${name} still has the pre-restore data of an earlier restore`;
+    return hasFormer
+      ? undefined
+      : { reason: `${name} has no pre-restore data to roll back to`, code: SWAP_DATA_MISSING };
+  if (!hasPrepared) return { reason: `${name} has no restored data to swap in`, code: SWAP_DATA_MISSING };
+  if (hasFormer) return { reason: `${name} still has the pre-restore data of an earlier restore` };
   // The data that is kept for a rollback must contain every commit.
-  return wasLastLeader ? undefined : `${name} was not the last primary and may be missing commits`;
+  return wasLastLeader
+    ? undefined
+    : { reason: `${name} was not the last primary and may be missing commits` };
 }

@@ -54,6 +54,14 @@ export const IN_PLACE_RESTORE_RESPONSE_SCHEMA = objectSchema({
 });
 export type InPlaceRestoreResponse = InferMessage<typeof IN_PLACE_RESTORE_RESPONSE_SCHEMA>;
 
+/** The code of a refusal that no retry can overcome, because the volume lacks the data to swap in. */
+export const SWAP_DATA_MISSING = "DataMissing";
+
+export interface InPlaceRestoreRefusal {
+  readonly refusal: string;
+  readonly code?: typeof SWAP_DATA_MISSING;
+}
+
 export interface TableSelection {
   readonly tables: readonly TableName[];
   /** The database that receives copies of the tables. If unset, the tables replace the live ones. */

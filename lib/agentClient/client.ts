@@ -22,7 +22,11 @@ import type {
 } from "../../api/wire/recovery";
 import type { AgentUpdateResponse } from "../../api/wire/agentUpdate";
 import type { SwitchoverRequest, SwitchoverResponse } from "../../api/wire/transfer";
-import type { InPlaceRestoreResponse, InPlaceRestoreRequest } from "../../api/wire/restore";
+import type {
+  InPlaceRestoreRefusal,
+  InPlaceRestoreResponse,
+  InPlaceRestoreRequest,
+} from "../../api/wire/restore";
 import { getSiteRequestPath, type WriterRoleResponse, type WriterRoleRequest } from "../../api/wire/site";
 import {
   parseAccountsInspection,
@@ -90,7 +94,7 @@ export interface AgentClient {
    * Runs a step of an in-place restore on the member's volume. A rejection is returned.
    * @throws if it is unknown whether the agent received the request.
    */
-  restore: AgentMethod<InPlaceRestoreRequest, OrRefusal<InPlaceRestoreResponse>>;
+  restore: AgentMethod<InPlaceRestoreRequest, InPlaceRestoreResponse | InPlaceRestoreRefusal>;
   /**
    * Lists the features that the member's accounts and data use and that the given MySQL series has removed.
    * @throws AgentTooOldError
@@ -271,7 +275,7 @@ export class HttpAgentClient implements AgentClient {
     address: AgentAddress,
     credentials: AgentTlsCredentials,
     message: InPlaceRestoreRequest,
-  ): Promise<InPlaceRestoreResponse | { readonly refusal: string }> {
+  ): Promise<InPlaceRestoreResponse | InPlaceRestoreRefusal> {
     const { status, body } = await this.call(address, credentials, postAction("/v1/restore", message));
     return parseResponse(address, "restore", () => parseRestoreResponse(status, body));
   }

@@ -6,6 +6,7 @@ import {
   parseIntentResponse,
   parseAgentUpgradeResponse,
   parseMemberStatusResponse,
+  parseRestoreResponse,
   parseSwitchoverResponse,
   parseAgentErrorReason,
 } from "./parseResponses";
@@ -126,4 +127,12 @@ test("parses the responses to an intent, a switchover and an agent upgrade", () 
     parseAgentErrorReason("no"),
     parseAgentErrorReason("null"),
   ]).toEqual([undefined, undefined, undefined]);
+});
+
+test.each([
+  ['{"reason":"no data","code":"DataMissing"}', { refusal: "no data", code: "DataMissing" }],
+  ['{"reason":"busy","code":"Other"}', { refusal: "busy" }],
+  ["null", { refusal: "HTTP 409" }],
+])("the refusal %s of a data swap keeps only a known code", (body, expected) => {
+  expect(parseRestoreResponse(409, body)).toEqual(expected);
 });

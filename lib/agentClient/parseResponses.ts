@@ -10,7 +10,13 @@ import { MEMBER_STATUS_SCHEMA, type MemberStatus } from "../../api/wire/memberSt
 import { PASSWORDS_RESPONSE_SCHEMA, type PasswordsResponse } from "../../api/wire/passwords";
 import { QUORUM_RECOVERY_PLAN_SCHEMA, QUORUM_RECOVERY_RESULT_SCHEMA } from "../../api/wire/recovery";
 import { AGENT_UPDATE_RESPONSE_SCHEMA, type AgentUpdateResponse } from "../../api/wire/agentUpdate";
-import { IN_PLACE_RESTORE_RESPONSE_SCHEMA } from "../../api/wire/restore";
+import { tryParseJson } from "../../utils/tryParseJson";
+import {
+  IN_PLACE_RESTORE_RESPONSE_SCHEMA,
+  SWAP_DATA_MISSING,
+  type InPlaceRestoreRefusal,
+  type InPlaceRestoreResponse,
+} from "../../api/wire/restore";
 import { parseWireMessage, type GenericSchema, type InferMessage } from "../../api/wire/schema";
 import { WRITER_ROLE_RESPONSE_SCHEMA, type WriterRoleResponse } from "../../api/wire/site";
 import { SWITCHOVER_RESPONSE_SCHEMA, type SwitchoverResponse } from "../../api/wire/transfer";
@@ -66,7 +72,15 @@ const orRefusal =
       ? { refusal: parseAgentErrorReason(body) ?? `HTTP ${status}` }
       : validate(schema, parseAndTruncate(body));
 
-export const parseRestoreResponse = orRefusal(IN_PLACE_RESTORE_RESPONSE_SCHEMA);
+export function parseRestoreResponse(
+  status: number,
+  body: string,
+): InPlaceRestoreResponse | InPlaceRestoreRefusal {
+  const response = orRefusal(IN_PLACE_RESTORE_RESPONSE_SCHEMA)(status, body);
+  const { code } = (tryParseJson(body) ?? {}) as { readonly code?: unknown };
+  return "refusal" in response && code === SWAP_DATA_MISSING ? { ...response, code } : response;
+}
+
 export const parseRecoveryPlanResponse = orRefusal(QUORUM_RECOVERY_PLAN_SCHEMA);
 export const parseRecoveryResultResponse = orRefusal(QUORUM_RECOVERY_RESULT_SCHEMA);
 export const parseVerificationResponse = orRefusal(VERIFICATION_REPORT_SCHEMA);

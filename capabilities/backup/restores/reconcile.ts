@@ -6,6 +6,8 @@ import { randomUUID } from "node:crypto";
 import {
   type InactiveData,
   INACTIVE_DATA,
+  SWAP_DATA_MISSING,
+  type InPlaceRestoreRefusal,
   type InPlaceRestoreResponse,
   type InPlaceRestoreRequest,
 } from "../../../api/wire/restore";
@@ -57,6 +59,7 @@ import {
   buildSwappingRestoreStatus,
   buildSwapRequestedStatus,
   buildPreparedRestoreStatus,
+  buildRollbackCancelledStatus,
   buildSwapCancelledStatus,
   buildSwapCommittedStatus,
   buildInProgressRestoreStatus,
@@ -223,6 +226,8 @@ async function executeSwapStep(
       return void (await write(
         buildSwappingRestoreStatus(restore, { clusterId: randomUUID(), failure: step.reason }, now),
       ));
+    case "cancelRollback":
+      return void (await write(buildRollbackCancelledStatus(restore, context.clusterId, now)));
     case "reopen":
       return void (await write(buildSwapCancelledStatus(restore, step.reason, now)));
     case "requestSwap":
@@ -269,6 +274,15 @@ async function requestSwap({ context, store }: RestoreContext, restore: MySQLRes
   if ("unreachable" in response)
     return recordRestoreWait(store, restore, `${instance} to swap its data: ${response.unreachable}`);
   if (!("refusal" in response)) return;
+  // Each retry would close the cluster again, and the data cannot come back. The next reconcile revokes the ID.
+  if (response.code === SWAP_DATA_MISSING) {
+    const kept =
+      selectDataToSwapIn(restore) === INACTIVE_DATA.previous
+        ? "The restored data is in use"
+        : "The current data is unchanged";
+    const message = `Abandoned the data swap: ${response.refusal}, because its volume was replaced or the directory was deleted. ${kept}. To replace it, create a new MySQLRestore.`;
+    return finishRestore(store, restore, { phase: "Failed", message });
+  }
   // A rollback has nothing to reopen, because the restored data cannot be served.
   if (restore.status?.swap?.failure !== undefined)
     return recordRestoreWait(store, restore, `${instance} to swap its data back: ${response.refusal}`);
@@ -327,7 +341,7 @@ async function discardData(
   return "refusal" in response ? response.refusal : undefined;
 }
 
-type AgentResponse = InPlaceRestoreResponse | { readonly refusal: string } | { readonly unreachable: string };
+type AgentResponse = InPlaceRestoreResponse | InPlaceRestoreRefusal | { readonly unreachable: string };
 
 async function sendToAgent(
   context: ReconcileContext,

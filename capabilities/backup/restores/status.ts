@@ -119,6 +119,16 @@ export const buildSwapCommittedStatus = ({ status = {} }: MySQLRestore, now: Dat
   swap: { ...status.swap, committedTime: status.swap?.committedTime ?? formatRfc3339(now) },
 });
 
+/** Returns to the committed swap. The rollback's ID then belongs to no restore, and is revoked (commit.ts). */
+export const buildRollbackCancelledStatus = (
+  { status = {} }: MySQLRestore,
+  clusterId: string,
+  now: Date,
+): MySQLRestoreStatus => ({
+  ...withCondition(status, NO_ERROR_CONDITION, now),
+  swap: { clusterId, committedTime: formatRfc3339(now) },
+});
+
 /** The cluster resumes with its current data. The time of the attempt is kept to delay the next one. */
 export function buildSwapCancelledStatus(restore: MySQLRestore, why: string, now: Date): MySQLRestoreStatus {
   const isRevert = restore.spec.conclude === "revert";

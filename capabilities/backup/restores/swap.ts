@@ -41,6 +41,8 @@ export type DataSwapStep =
   | { readonly action: "reopen"; readonly reason: string }
   /** Swap the pre-restore data back in, because the member cannot serve the restored data. */
   | { readonly action: "rollBack"; readonly reason: string }
+  /** Keep the restored data after all, because the member opened before the rollback had closed it. */
+  | { readonly action: "cancelRollback" }
   /** The cluster is serving the swapped data. */
   | { readonly action: "finish" };
 
@@ -114,7 +116,7 @@ export function decideStepDuringDataSwap(situation: DataSwapInput): DataSwapStep
     return { action, reason: `cluster ID ${pendingId} was revoked` };
   }
   if (restoringMember?.clusterId === pendingId) return decideCommit(situation, restoringMember, pendingId);
-  if (swap.orderedTime === undefined) return decideWhileClosing(situation);
+  if (swap.orderedTime === undefined) return decideWhileClosing(situation, restoringMember);
   // The member may have received the request, so no other member may become the primary until it responds.
   return restoringMember
     ? { action: "requestSwap" }
@@ -123,10 +125,19 @@ export function decideStepDuringDataSwap(situation: DataSwapInput): DataSwapStep
 
 const ABANDON_ADVICE = "To abandon the swap and resume with the data from before it, delete the MySQLRestore";
 
-function decideWhileClosing({ restore, members, electionTimeoutMs, now }: DataSwapInput): DataSwapStep {
+function decideWhileClosing(
+  { restore, clusterId, members, electionTimeoutMs, now }: DataSwapInput,
+  restoringMember: MemberStatus | undefined,
+): DataSwapStep {
   // A replica stops its receiver after an election timeout, which it lengthens on a slow network.
   const timeoutMs = Math.max(CLOSE_TIMEOUT_MS, 10 * electionTimeoutMs);
   const { swap = {} } = restore.status ?? {};
+  if (
+    swap.failure !== undefined &&
+    restoringMember?.clusterId === clusterId &&
+    mayHaveServed(restoringMember, clusterId)
+  )
+    return { action: "cancelRollback" };
   const open = members.electable.filter(({ member }) => !hasAcknowledgedClosure(member, swap.clusterId));
   if (open.length === 0) return { action: "requestSwap" };
   const sinceMs = now.getTime() - Date.parse(swap.closedTime ?? "");
@@ -151,6 +162,10 @@ function decideCommit(situation: DataSwapInput, member: MemberStatus, clusterId:
     : { action: "abandon", reason };
 }
 
+/** A primary commits under the cluster ID before it opens, and a rollback must discard no client's write. */
+const mayHaveServed = ({ executed }: MemberStatus, clusterId: string): boolean =>
+  executed?.includes(clusterId) !== false;
+
 function decideAfterCommit(situation: DataSwapInput, member: MemberStatus | undefined): DataSwapStep {
   const { restore, members, clusterId } = situation;
   const { instance = "", swap } = restore.status ?? {};
@@ -159,9 +174,9 @@ function decideAfterCommit(situation: DataSwapInput, member: MemberStatus | unde
     return wait(
       `${instance} to start serving: its agent is not responding. The swap is committed. If the volume is lost, delete the MySQLRestore and restore a backup into a new cluster`,
     );
-  // A primary commits under the cluster ID before it opens, and a rollback must discard no client's write.
-  const mayHaveServed = member.executed?.includes(clusterId) !== false;
-  const reason = mayHaveServed ? undefined : describeOpenTimeout(situation, member, swap?.committedTime);
+  const reason = mayHaveServed(member, clusterId)
+    ? undefined
+    : describeOpenTimeout(situation, member, swap?.committedTime);
   return reason === undefined
     ? wait(`${instance} to start serving: ${member.phase}`)
     : { action: "rollBack", reason };
