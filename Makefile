@@ -142,8 +142,8 @@ test-sim: $(DEPS) ## Run the seeded simulation. The first seed, FROM, defaults t
 	@$(TSX) test/sim/main.ts --schedules $(or $(SCHEDULES),100000) $(if $(FROM),--from $(FROM)) \
 		$(if $(MINUTES),--minutes $(MINUTES)) $(if $(LEDGER),--ledger)
 
-test-model: $(DEPS) ## Apply generated changes, mistakes and reverts to simulated clusters ## SEQUENCES=2000 SEED=1
-	@SEQUENCES=$(or $(SEQUENCES),2000) SEED=$(SEED) node_modules/.bin/vitest run --project unit --reporter=dot --bail=5 test/models/cluster/model.test.ts
+test-model: $(DEPS) ## Apply generated changes, mistakes, reverts and restores to simulated clusters ## SEQUENCES=2000 SEED=1 ONLY=restores
+	@SEQUENCES=$(or $(SEQUENCES),2000) SEED=$(SEED) node_modules/.bin/vitest run --project unit --reporter=dot --bail=5 -t "$(or $(ONLY),.)" test/models/cluster/model.test.ts test/models/cluster/restores/model.test.ts
 
 test-repair-model: $(DEPS) ## Repair every combination of unhealthy simulated members with the printed commands ## ONLY=raft/healthy,diverged SAMPLES=120 SEED=1
 	@SAMPLES=$(SAMPLES) SEED=$(SEED) node_modules/.bin/vitest run --project unit --reporter=dot --bail=5 -t "$(or $(ONLY),.)" test/models/cluster/repairs

@@ -122,6 +122,8 @@ export const SLOW_UNIT_FILES: readonly string[] = [
   "test/models/cluster/model.test.ts",
   "test/models/cluster/regressions.test.ts",
   "test/models/cluster/repairs/repairs.test.ts",
+  "test/models/cluster/restores/model.test.ts",
+  "test/models/cluster/restores/regressions.test.ts",
   "test/unit/plan/crashDuringChange.test.ts",
   "test/unit/plan/planAccuracy.test.ts",
   "test/unit/plan/specFields.test.ts",

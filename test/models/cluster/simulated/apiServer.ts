@@ -8,7 +8,7 @@ import { applyPodDefaults, validateObject } from "./validation";
 export const NAMESPACE = "retail";
 
 /** Stands for the confirmation that a kubelet gives before a terminating pod is removed. */
-const KUBELET_FINALIZER = "kubelet";
+export const KUBELET_FINALIZER = "kubelet";
 
 export class ValidatingKube extends FakeKube {
   clockMs = Date.parse("2026-11-21T12:00:00Z");

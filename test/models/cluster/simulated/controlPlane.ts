@@ -1,5 +1,7 @@
 /** Runs Porpoise's real admission rules and reconcilers against the simulated Kubernetes and agents. */
+import type { MySQLBackup } from "../../../../api/kinds/mysqlbackup";
 import type { PorpoiseResource, ClusterRef } from "../../../../api/kinds/object";
+import { defineBackupRemovalLoop } from "../../../../capabilities/backup/backups/removal";
 import type { CapabilityDependencies } from "../../../../capabilities/capability";
 import * as capabilities from "../../../../capabilities/index";
 import { ClusterLookup } from "../../../../capabilities/core/reconciler/clusterLookup";
@@ -33,8 +35,16 @@ interface AgentSimulation extends AgentClient {
   advance(): void;
 }
 
+interface ControlPlaneOptions {
+  /** Set this only if Jobs are simulated. */
+  readonly reconcilesBackups?: boolean;
+  /** Wraps the controller's clients, so that a test can interrupt a reconcile. */
+  readonly wrapClient?: <Client extends object>(client: Client) => Client;
+}
+
 export class SimulatedControlPlane<Agents extends AgentSimulation> {
   private readonly dependencies: ReconcileDependencies;
+  private readonly backupRemoval;
   /** The number of steps since the last change or request. */
   idleTicks = 0;
   reconcileErrors: string[] = [];
@@ -42,7 +52,9 @@ export class SimulatedControlPlane<Agents extends AgentSimulation> {
   constructor(
     readonly server: ValidatingKube,
     readonly agents: Agents,
+    { reconcilesBackups = false, wrapClient = (client) => client }: ControlPlaneOptions = {},
   ) {
+    const clients = { kube: wrapClient(server), agents: wrapClient(agents) };
     const settings = merge(SAMPLE_CONTROLLER_SETTINGS, { images: { engine: "mysql" } });
     const now = () => new Date(server.clockMs);
     const clusters = new ClusterLookup(server, {
@@ -51,8 +63,7 @@ export class SimulatedControlPlane<Agents extends AgentSimulation> {
       isNamespaceSynced: () => true,
     });
     const dependencies: Partial<CapabilityDependencies> = {
-      kube: server,
-      agents,
+      ...clients,
       clusters,
       settings,
       now,
@@ -64,18 +75,27 @@ export class SimulatedControlPlane<Agents extends AgentSimulation> {
     );
     const watches = runtimes
       .flatMap((runtime) => runtime.watches)
-      .filter(({ query }) => RECONCILED_RECORDS.includes(query.kind));
+      .filter(
+        ({ query }) =>
+          RECONCILED_RECORDS.includes(query.kind) || (reconcilesBackups && query.kind === "MySQLBackup"),
+      );
+    this.backupRemoval = reconcilesBackups
+      ? defineBackupRemovalLoop({ kube: clients.kube, now }, settings)
+      : undefined;
     server.onChange = (object, previous) => {
       if (isProgress(object, previous)) this.idleTicks = 0;
+      // The watch would put a deleted backup into a work queue, so `reconcile` removes it instead.
+      if (object.kind === "MySQLBackup" && object.metadata.deletionTimestamp !== undefined) return;
       for (const watch of watches.filter(({ query }) => query.kind === object.kind)) {
         watch.onChanged(object, () => undefined);
         if (!server.findByName(object.kind, object.metadata.name)) watch.onDeleted?.(object, () => undefined);
       }
     };
     this.dependencies = {
-      kube: server,
-      agents,
-      applier: new KubeObjectApplier(server, server.nowMs, ({ kind, name }) => server.findByName(kind, name)),
+      ...clients,
+      applier: new KubeObjectApplier(clients.kube, server.nowMs, ({ kind, name }) =>
+        server.findByName(kind, name),
+      ),
       settings,
       validate: (cluster, previous) => validateCluster(cluster, previous),
       reconcilers: sortReconcilers(runtimes.flatMap(({ reconcilers }) => reconcilers)),
@@ -121,13 +141,16 @@ export class SimulatedControlPlane<Agents extends AgentSimulation> {
     const { server, agents } = this;
     const agentState = JSON.stringify(agents.state);
     server.clockMs += stepMs;
-    this.reconcileErrors = await reconcileCluster(this.dependencies, `${NAMESPACE}/shop`).then(
-      () => [],
-      listRootCauses,
-    );
+    this.reconcileErrors = await this.reconcile().then(() => [], listRootCauses);
     advanceKubernetes(server);
     agents.advance();
     if (JSON.stringify(agents.state) !== agentState) this.idleTicks = 0;
+  }
+
+  private async reconcile(): Promise<void> {
+    for (const backup of this.server.all<MySQLBackup>("MySQLBackup"))
+      await this.backupRemoval?.run(backup, this.dependencies.now());
+    await reconcileCluster(this.dependencies, `${NAMESPACE}/shop`);
   }
 }
 

@@ -95,7 +95,7 @@ function findNodeMismatch(pod: Pod, node: KubeObject, neighbours: readonly Pod[]
 /** Places a pod on the emptiest node that suits it, and binds its claims to that node. */
 export function schedulePod(server: ValidatingKube, pod: Pod): void {
   if (pod.spec?.schedulerName !== "default-scheduler") return;
-  const nodes = server.all<KubeNode>("Node").filter(isNodeReady);
+  const nodes = server.all<KubeNode>("Node").filter((node) => isNodeReady(node) && !node.spec?.unschedulable);
   const candidates = nodes
     .map((node) => {
       const neighbours = server.all<Pod>("Pod").filter(({ spec }) => spec?.nodeName === node.metadata.name);

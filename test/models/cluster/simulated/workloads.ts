@@ -1,4 +1,4 @@
-/** Simulates Kubernetes' controllers for StatefulSets, Deployments, DaemonSets and volumes. Jobs never start. */
+/** Simulates Kubernetes' controllers for StatefulSets, Deployments, DaemonSets and volumes. Jobs are in restores/jobs.ts. */
 import type { KubeObject, Pod, StatefulSet } from "../../../../lib/kube/objects";
 import { KubeError } from "../../../../lib/kube/port";
 import { merge } from "../../../kit/controller/mergePatch";
@@ -110,9 +110,11 @@ function syncStatefulSet(server: ValidatingKube, set: StatefulSet): void {
   }
 }
 
+export const isJobPod = ({ metadata }: Pod): boolean => metadata.ownerReferences?.[0]?.kind === "Job";
+
 function runKubelets(server: ValidatingKube): void {
   for (const pod of server.all<Pod>("Pod")) {
-    if (pod.spec?.nodeName === undefined || steadyPods.has(pod)) continue;
+    if (pod.spec?.nodeName === undefined || steadyPods.has(pod) || isJobPod(pod)) continue;
     runPod(server, pod);
     if (
       pod.status?.containerStatuses?.every(({ ready }) => ready) &&

@@ -1,0 +1,75 @@
+/** Shrunk sequences that once failed. Unlike seeds, they stay the same when the generator changes. */
+import { expect, test } from "vitest";
+import type { Effect } from "./ledger";
+import { describeFailure, runSequence } from "./sequences";
+
+const SWAP_REQUESTED = ["restore the cluster", "wait for the swap request"];
+const RESTORED = ["restore the cluster", "wait for timeouts"];
+const MEMBER_STAYS_AWAY = "keep the restoring member unscheduled";
+
+/** Each case has a title, the steps, and what its restores must have done to the data in the end. */
+test.each<[string, string[], Effect[]]>([
+  [
+    "a member that returns after its restore was deleted replaces no data",
+    [...SWAP_REQUESTED, MEMBER_STAYS_AWAY, "delete the restore", "wait for timeouts"],
+    ["unchanged"],
+  ],
+  [
+    "a member that returns to a re-created cluster replaces no data",
+    [...SWAP_REQUESTED, MEMBER_STAYS_AWAY, "re-create the cluster", "wait 5"],
+    ["unchanged"],
+  ],
+  [
+    "a database restore that is deleted while it waits for a lock does not swap",
+    [
+      "lock the tables",
+      "restore a database",
+      "wait for the swap request",
+      "delete the restore",
+      "wait 8",
+      "wait 2",
+    ],
+    ["unchanged"],
+  ],
+  [
+    "a revert and a rebuild do not wait for each other",
+    [...RESTORED, "switch over", "wait 5", "rebuild the restoring member", "revert"],
+    ["reverted"],
+  ],
+  [
+    "a start and a swap do not wait for each other",
+    ["restore the cluster", "wait for the cluster to close", "set spec.stopped"],
+    ["restored"],
+  ],
+  [
+    "a scale-in and a restore do not wait for each other",
+    ["restore the cluster", "wait 2", "scale to 1"],
+    ["restored"],
+  ],
+  ["a restore asks for its conclusion again after a stop", [...RESTORED, "stop"], ["restored"]],
+  ["a rolling restart lets a backup finish", ["back up", "restart"], []],
+  [
+    "a member that returns long after the commit is not rolled back once it has accepted writes",
+    [...SWAP_REQUESTED, "wait 2", MEMBER_STAYS_AWAY, "wait for timeouts"],
+    ["restored"],
+  ],
+  [
+    "a revert whose volume was replaced fails, instead of closing the cluster every minute",
+    [...RESTORED, "delete the volume of the restoring member", "revert"],
+    ["restored"],
+  ],
+  [
+    "a restore whose volume was replaced fails, instead of closing the cluster every minute",
+    ["restore the cluster", "wait for the prepared data", "delete the volume of the restoring member"],
+    ["unchanged"],
+  ],
+  [
+    "a cluster that is re-created during a scale-in names the size that restores its quorum",
+    ["scale to 1", "re-create the cluster"],
+    [],
+  ],
+])("%s", async (_, steps, effects) => {
+  const outcome = await runSequence({ instances: 3, steps });
+  expect(outcome.violation && describeFailure(outcome)).toBeUndefined();
+  expect(outcome.world.ledger.effects).toEqual(effects);
+});
