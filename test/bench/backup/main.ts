@@ -8,7 +8,7 @@
  * - ARCHIVE_S=60: seconds of writes to archive.
  * - SCALE=data or SCALE=tables: runs scale.ts instead, with GIB=10 or TABLES=20000.
  * - ONLY=replay: measures only the binary log replay, ROUNDS times, and writes backup-replay.json.
- * - ONLY=check: runs restoreCheck.ts instead, with ROWS=1000000 and ROUNDS=2, and writes backup-check.json.
+ * - ONLY=check: runs restoreCheck.ts instead, with ROWS=500000 and ROUNDS=2, and writes backup-check.json.
  *
  * The effect on clients and the replay are measured only at the first size. The 64 MiB/s limit that protects
  * the donor is lifted when measuring backup speed, but applies when measuring the effect on clients.

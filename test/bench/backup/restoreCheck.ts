@@ -42,15 +42,19 @@ async function measureRatio(
     ...dependencies,
     progress: {
       startPhase: record,
-      addBytes: () => record("reported"),
+      addBytes() {
+        // The load starts with its first byte, after the server has been initialised.
+        if ("loading" in times) times["firstByte"] ??= performance.now();
+        record("reported");
+      },
       setBytes() {},
       warn(message) {
         throw new Error(message);
       },
     },
   });
-  const { loading = NaN, checking = NaN, reported = NaN } = times;
-  return (reported - checking) / (checking - loading);
+  const { firstByte = NaN, checking = NaN, reported = NaN } = times;
+  return (reported - checking) / (checking - firstByte);
 }
 
 export async function measureRestoreCheck(): Promise<void> {
@@ -58,7 +62,7 @@ export async function measureRestoreCheck(): Promise<void> {
   const service = await openPrimaryService(cluster);
   try {
     const { term } = await primary.status();
-    const inserts = Math.ceil(readPositiveNumberFromEnv("ROWS", 1_000_000) / ROWS_PER_INSERT);
+    const inserts = Math.ceil(readPositiveNumberFromEnv("ROWS", 500_000) / ROWS_PER_INSERT);
     await loadWithoutLogs(primary, [CREATE, ...Array<string>(inserts).fill(FILL)]);
     const login = await declareRestoreAccount(cluster, service.port);
     const base = prepareBackupJobConfig(cluster, primary, {
