@@ -41,17 +41,18 @@ const COMMON_STEPS: readonly StartupStep[] = [
     activity: "updating the restored accounts",
     run: async (server) => takeOverRestoredAccounts(server, await hasServedCluster(server)),
   },
+  // Before encryption, which computes generated values again.
+  {
+    activity: "setting the time zone",
+    run: (server, config) =>
+      applyTimeZone(server, config, (statements) => runUnloggedOnFencedServer(server, statements)),
+  },
   {
     activity: "encrypting the data",
     run: async (server) => server.keyring && encryptExistingData(server, await hasServedCluster(server)),
   },
   { activity: "exempting the agent's accounts from password policies", run: exemptOwnAccounts },
   { activity: "setting the options of this MySQL series", run: applyMysqlSeriesOptions },
-  {
-    activity: "setting the time zone",
-    run: (server, config) =>
-      applyTimeZone(server, config, (statements) => runUnloggedOnFencedServer(server, statements)),
-  },
   { activity: "opening the agent's sessions", run: openSessions },
 ];
 

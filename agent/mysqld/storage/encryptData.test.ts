@@ -13,7 +13,7 @@ test("moves tables out of the system tablespace, and encrypts the mysql tablespa
     ],
     shared: [{ name: "a@002db/gr@1i@1je" }],
   });
-  expect(statements).toEqual([
+  expect(statements.map(({ statement }) => statement)).toEqual([
     "ALTER DATABASE `closed` ENCRYPTION='Y'",
     "ALTER DATABASE `a-b` ENCRYPTION='Y'",
     "ALTER TABLESPACE `together` ENCRYPTION='Y'",

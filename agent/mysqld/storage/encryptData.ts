@@ -13,6 +13,7 @@ import { redactMysqlError, type MysqldServer } from "../server";
 import { isStatementRejected, type MysqlSession } from "../connections/session";
 import { readTablespaceEncryption } from "./tablespaces";
 import { runUnloggedOnFencedServer, withBinlogDisabled } from "../connections/unlogged";
+import { DROP_TRIAL_TABLE_SQL, rebuildTable } from "./rebuildTable";
 
 const IS_PLAIN =
   "SELECT 1 FROM information_schema.innodb_tablespaces WHERE name = 'mysql' AND encryption = 'N'";
@@ -90,7 +91,7 @@ export async function encryptExistingData(server: MysqldServer, hasServed: boole
 
 /** @returns the statements that MySQL rejected, each with its error */
 async function alterPlainData(server: MysqldServer, session: MysqlSession): Promise<string[]> {
-  await session.batch([...RELAX_CHECKS, ...WRITE_MARKER]);
+  await session.batch([...RELAX_CHECKS, ...WRITE_MARKER, DROP_TRIAL_TABLE_SQL]);
   const data = await findUnencryptedObjects(session);
   const setReadOnly = async (value: 0 | 1): Promise<void> => {
     for (const database of data.readOnly)
@@ -100,10 +101,17 @@ async function alterPlainData(server: MysqldServer, session: MysqlSession): Prom
   server.options.log("encrypting the existing data", { statements: statements.length });
   const rejected: string[] = [];
   await setReadOnly(0);
-  for (const statement of statements)
+  const run = async ({ statement, table }: EncryptionStep): Promise<void> => {
     // The session may have reconnected after an error, and a logged statement would be an errant transaction.
-    await session.batch(["SET SESSION sql_log_bin=0", statement]).catch((error: unknown) => {
-      const text = `${statement}: ${redactMysqlError(getErrorMessage(error))}`;
+    if (!table) await session.batch(["SET SESSION sql_log_bin=0", statement]);
+    else if (!(await rebuildTable(session, table.db, table.name, table.clauses)))
+      rejected.push(
+        `${statement}: this would change generated values or timestamps. Copy the rows into a new table with INSERT ... SELECT in the application's time zone`,
+      );
+  };
+  for (const step of statements)
+    await run(step).catch((error: unknown) => {
+      const text = `${step.statement}: ${redactMysqlError(getErrorMessage(error))}`;
       if (!isStatementRejected(error)) throw new Error(text, { cause: error });
       rejected.push(text);
     });
@@ -144,6 +152,7 @@ const RELAX_CHECKS = [
 ];
 const RESTORE_CHECKS = [
   "SET SESSION sql_require_primary_key=DEFAULT, innodb_strict_mode=DEFAULT, foreign_key_checks=DEFAULT /*!80400 , restrict_fk_on_non_standard_key=DEFAULT */",
+  "SET SESSION explicit_defaults_for_timestamp=DEFAULT",
   SET_SESSION_OPTIONS_SQL,
 ];
 
@@ -158,20 +167,29 @@ function buildFileNamePattern({ db = "", name }: UnencryptedObject): RegExp {
   return new RegExp(`^${encode(db)}/${encode(name)}$`);
 }
 
+interface EncryptionStep {
+  readonly statement: string;
+  /** Set if the statement rebuilds a table. */
+  readonly table?: { readonly db: string; readonly name: string; readonly clauses: string };
+}
+
 export function buildEncryptionStatements({
   databases,
   tablespaces,
   tables,
   shared,
-}: UnencryptedDatabaseObjects): string[] {
+}: UnencryptedDatabaseObjects): EncryptionStep[] {
   const tablespaceClause = (table: UnencryptedObject): string =>
     shared.some(({ name }) => buildFileNamePattern(table).test(name))
-      ? " TABLESPACE=innodb_file_per_table"
+      ? "TABLESPACE=innodb_file_per_table "
       : "";
   return [
-    ...databases.map((one) => `ALTER DATABASE ${quoteName(one)} ENCRYPTION='Y'`),
-    ...tablespaces.map((one) => `ALTER TABLESPACE ${quoteName(one)} ENCRYPTION='Y'`),
-    ...tables.map((one) => `ALTER TABLE ${quoteName(one)}${tablespaceClause(one)} ENCRYPTION='Y'`),
-    "ALTER TABLESPACE mysql ENCRYPTION='Y'",
+    ...databases.map((one) => ({ statement: `ALTER DATABASE ${quoteName(one)} ENCRYPTION='Y'` })),
+    ...tablespaces.map((one) => ({ statement: `ALTER TABLESPACE ${quoteName(one)} ENCRYPTION='Y'` })),
+    ...tables.map((one) => {
+      const clauses = `${tablespaceClause(one)}ENCRYPTION='Y'`;
+      return { statement: `ALTER TABLE ${quoteName(one)} ${clauses}`, table: { db: "", ...one, clauses } };
+    }),
+    { statement: "ALTER TABLESPACE mysql ENCRYPTION='Y'" },
   ];
 }

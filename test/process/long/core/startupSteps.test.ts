@@ -20,6 +20,10 @@ import {
   PLAIN_TEXT_MARKER,
 } from "../../../kit/lab/startupFixture";
 import { findFilesContainingText } from "../../../kit/backup/plainTextSearch";
+import { COPIED_DATA_MYSQLD_OPTIONS, JobMysqld } from "../../../../workloads/job/mysqld";
+import { buildTestMysqldConfig } from "../../../kit/backup/backupJob";
+import { JobProgressReporter } from "../../../../workloads/job/progress";
+import { warnAboutRebuiltIndexes } from "../../../../workloads/dataDirectory/reviewData";
 
 let plainLab: MysqldLab;
 let backup: string;
@@ -41,11 +45,11 @@ beforeAll(async () => {
 afterAll(() => plainLab.close());
 
 /** An encrypted member on restored plain data. Its mysqld has not started yet. */
-async function restoredMember(): Promise<LabMember> {
+async function restoredMember(userConfig = "default_time_zone=+02:00"): Promise<LabMember> {
   const lab = await MysqldLab.open({ encryptionKey: "a key that is long enough" });
   onTestFinished(() => lab.close());
   const limits = { ...LONG_FENCE_TIMEOUTS, secretPollMs: 500, driftCheckMs: 500 };
-  const member = await lab.member(2, { userConfig: "default_time_zone=+02:00", limits });
+  const member = await lab.member(2, { userConfig, limits });
   await cp(backup, join(member.directory, "mysql"), { recursive: true });
   await member.store.saveHost({ ...member.store.bootRecord, hasRestoredPasswords: true });
   return member;
@@ -76,10 +80,10 @@ test.each(["raft", "group"])(
     const failures = {
       "checking that mysqld refuses clients": /no_persisted/,
       "updating the restored accounts": /ACCOUNT LOCK/,
+      "setting the time zone": /SET GLOBAL time_zone/,
       "encrypting the data": /ALTER TABLE `shop`.`parent`/,
       "exempting the agent's accounts": /ALTER USER .* MAX_USER_CONNECTIONS/,
       "setting the options of this MySQL series": /SELECT @@version version/,
-      "setting the time zone": /SET GLOBAL time_zone/,
       "opening the agent's sessions": /^open nudge0$/,
       "rotating the master key": /ROTATE INNODB MASTER KEY/,
     };
@@ -148,7 +152,7 @@ test("a new agent completes an interrupted startup, and encryption resumes after
     controlSession(member).drop(new Error("connection lost"));
     throw new Error("injected failure");
   });
-  for (let attempt = 0; attempt < 100 && isInjecting; attempt += 1)
+  for (let attempt = 0; attempt < 200 && isInjecting; attempt += 1)
     await encryptExistingData(member.mysql.server, false).then(
       () => (isInjecting = false),
       (error) => expect(String(error)).toContain("injected failure"),
@@ -208,4 +212,73 @@ test("mysqld gets no reserved option and no included file from the ConfigMap", a
   expect(
     await member.sql("SELECT @@init_file file, @@global.wait_timeout wait, @@net_retry_count retries"),
   ).toEqual([{ file: null, wait: 28_800, retries: 7 }]);
+});
+
+test("encryption keeps generated values from the default zone and from UTC, and names a table from another zone", async () => {
+  const member = await restoredMember("default_time_zone=Europe/Athens\nexplicit_defaults_for_timestamp=OFF");
+  const zones = { standard: "+02:00", utc: "+00:00", other: "-08:00" };
+  const server = await JobMysqld.start(
+    buildTestMysqldConfig(member.directory),
+    join(member.directory, "mysql"),
+    COPIED_DATA_MYSQLD_OPTIONS,
+  );
+  onTestFinished(() => server.kill());
+  for (const [table, zone] of Object.entries(zones))
+    for (const statement of [
+      `SET time_zone='${zone}', sql_mode='NO_AUTO_VALUE_ON_ZERO'`,
+      `CREATE TABLE shop.${table} (id SERIAL, ts TIMESTAMP DEFAULT NOW(), doc JSON INVISIBLE, place POINT, hour INT AS (HOUR(ts)) STORED,
+        third DECIMAL(5, 1) AS (HOUR(ts) / 3) STORED, later INT AS (HOUR(ts) + 1), KEY (later))`,
+      `INSERT INTO shop.${table} (id, ts, doc, place) VALUES (0, '2026-03-01 01:00', '[1.0]', POINT(1, 2))`,
+    ])
+      await server.query(statement);
+  await server.query("SET time_zone='+00:00'");
+  await server.query(
+    "CREATE TABLE shop.checked (ts TIMESTAMP, CHECK (HOUR(ts) = 1)) TABLESPACE innodb_system",
+  );
+  await server.query("INSERT INTO shop.checked VALUES ('2026-03-01 01:00')");
+  for (const [table, clause] of Object.entries({
+    general: "TABLESPACE shared",
+    divided: "PARTITION BY HASH (id)",
+  }))
+    await server.query(`CREATE TABLE shop.${table} (id INT, twice INT AS (2 * id) STORED) ${clause}`);
+  // In Athens, this is the second 03:30 of the night.
+  await server.query("CREATE TABLE shop.autumn (ts TIMESTAMP NOT NULL) SELECT '2026-10-25 01:30' ts");
+  await server.query(
+    "CREATE TABLE shop.repeated (ts TIMESTAMP, KEY ((DATE(ts)))) SELECT ts FROM shop.autumn",
+  );
+  const progress = new JobProgressReporter(async () => undefined);
+  progress.close();
+  await warnAboutRebuiltIndexes(server, progress);
+  expect(
+    progress.warnings
+      .join()
+      .match(/(?<=`shop`.`)\w+/g)
+      ?.sort(),
+  ).toEqual(["other", "repeated", "standard", "utc"]);
+  await server.stop();
+
+  expect(await start(member)).toMatch(/`shop`.`other`.*would change generated values.*allow-plain-tables/);
+  await writeFile(join(member.directory, "allow-plain-tables"), "");
+  expect(await start(member)).toBeUndefined();
+  expect(new Set(member.mysql.snapshot().keyring?.tablespaces?.examples)).toEqual(
+    new Set(["shop/other", "shop/repeated"]),
+  );
+  expect(await member.sql("SELECT 1 FROM shop.autumn WHERE UNIX_TIMESTAMP(ts) = 1792891800")).toHaveLength(1);
+  expect(await member.sql("SHOW COLUMNS FROM shop.autumn")).toMatchObject([{ Extra: "" }]);
+  expect(await member.executedGtids()).toBe("");
+
+  await controlSession(member).batch([
+    "SET GLOBAL super_read_only=OFF",
+    "SET time_zone='-08:00'",
+    "RENAME TABLE shop.other TO shop.plain",
+    "CREATE TABLE shop.other LIKE shop.standard",
+    "INSERT INTO shop.other (ts) SELECT ts FROM shop.plain",
+  ]);
+  for (const [table, zone] of Object.entries(zones)) {
+    const [, rows] = await controlSession(member).batch([
+      `SET time_zone='${zone}'`,
+      `SELECT hour FROM shop.${table} FORCE INDEX (later) WHERE later = 2`,
+    ]);
+    expect(rows, table).toEqual([{ hour: 1 }]);
+  }
 });
