@@ -9,14 +9,13 @@ import { applyCluster, deleteCluster } from "../../../kit/cluster/create";
 import {
   readCluster,
   readInstancePods,
-  readPrimaryStatus,
   waitForHealthyCluster,
   type ClusterRef,
 } from "../../../kit/cluster/read";
 import { buildReleasedPrograms, RELEASE_0_5_0 } from "../../../kit/process/releasedAgents";
 import { waitUntil } from "../../../kit/waits";
 import { createBackupAndWait, createBackupClaim, deleteBackup, queryPrimary } from "../../support/backups";
-import { installAgent, patchClusterSpec } from "../../support/members";
+import { installAgent, patchClusterSpec, readPrimaryStatus } from "../../support/members";
 import { createRestore, deleteRestore, waitForRestore, waitForRestorePhase } from "../../support/restores";
 import {
   clusterTest,
