@@ -29,7 +29,7 @@ import {
 const KIOSK: ClusterRef = { namespace: E2E_NAMESPACE, name: "kiosk" };
 const SPEC = {
   deletion: { volumes: "retain" },
-  backup: { stores: [{ name: "disk", pvc: { claimName: "kiosk-backups" } }] },
+  backup: { archive: { enabled: false }, stores: [{ name: "disk", pvc: { claimName: "kiosk-backups" } }] },
 };
 const RESTORE = { cluster: KIOSK.name, backup: "kiosk-monday" };
 
