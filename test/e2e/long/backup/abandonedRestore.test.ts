@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished } from "vitest";
 import { resourceNames } from "../../../../api/kinds/names";
 import { kubectl } from "../../../../sandbox/kube";
+import { CHECKOUT_ROOT } from "../../../../scripts/lib/directories";
 import { connectWithCredentials, readApplicationCredentials } from "../../../kit/clients/access";
 import { applyCluster, deleteCluster } from "../../../kit/cluster/create";
 import {
@@ -165,7 +166,7 @@ clusterTest(
 );
 
 clusterTest(
-  "an in-place restore waits for an agent of 0.5.0 to be replaced, and says how",
+  "an in-place restore waits for an agent of 0.5.0 to be replaced, and the manual's command dumps the former data",
   async () => {
     const replica = (await readPrimaryStatus(KIOSK)).name === "kiosk-0" ? "kiosk-1" : "kiosk-0";
     await installAgent(
@@ -173,16 +174,30 @@ clusterTest(
       replica,
       await readFile(join(await buildReleasedPrograms(RELEASE_0_5_0), "agent.js")),
     );
+    await queryPrimary(KIOSK, "UPDATE stock SET amount = 12");
     await createRestore("early", RESTORE);
     const { phase } = await waitForRestore("early", "to name the remedy", ({ conditions = [] }) =>
       conditions.some(({ message }) => message.includes("Set spec.update.agent: now")),
     );
     expect(phase).toBe("Pending");
     await patchClusterSpec(KIOSK, { update: { agent: "now" } });
-    await waitForRestorePhase("early", "AwaitingConclusion");
+    const { instance = "" } = await waitForRestorePhase("early", "AwaitingConclusion");
     await waitUntilHealthy();
     expect(await queryPrimary(KIOSK, "SELECT amount FROM stock")).toEqual([{ amount: 10 }]);
     await deleteRestore("early");
+    const manual = await readFile(join(CHECKOUT_ROOT, "docs/restore.md"), "utf8");
+    const [, script = ""] = /sh -c '([^']+)' > app\.sql/.exec(manual) ?? [];
+    const dump = await kubectlInNamespace(
+      "exec",
+      resourceNames.pod(instance),
+      "-c",
+      "mysql",
+      "--",
+      "sh",
+      "-c",
+      script,
+    );
+    expect(dump).toContain("VALUES (1,12)");
   },
   KIOSK,
 );
