@@ -1,4 +1,5 @@
 /** The steps of the restore model, by name. A step that does not apply to the current state does nothing. */
+import { ANNOTATION } from "../../../../api/kinds/labels";
 import type { MySQLBackup } from "../../../../api/kinds/mysqlbackup";
 import type { Pod } from "../../../../lib/kube/objects";
 import type { Fields } from "../schema";
@@ -72,12 +73,20 @@ async function recreate(world: World, fields: Fields = {}): Promise<void> {
 
 const BOOTSTRAP = { bootstrap: { restore: { backup: FIRST_BACKUP } } };
 
+/** Shows the ledger a committed swap that no primary will ever serve, so that its report is still checked. */
+function inspectRetainedVolumes({ server, agents, ledger }: World): void {
+  const clusterId = server.findByName("Secret", "shop-system")?.metadata.annotations?.[ANNOTATION.clusterId];
+  for (const { name, undo, data } of agents.volumes)
+    if (undo?.clusterId === clusterId && data.openedAs !== clusterId) ledger.checkPrimary(name, data.rows);
+}
+
 /** This waits for the restored data, so that no later step can delete the only copy. */
 async function recreateWithoutVolumes(world: World): Promise<void> {
   const backup = world.server.findByName("MySQLBackup", FIRST_BACKUP);
   if (!backup || backup.metadata.deletionTimestamp) return;
   endFaults(world);
   if (!(await removeCluster(world))) return;
+  inspectRetainedVolumes(world);
   for (const claim of world.server.all("PersistentVolumeClaim")) await deleteObject(world, claim);
   world.ledger.recordBootstrap(FIRST_BACKUP);
   await world.wait(MAX_WAIT_MOMENTS, () => world.agents.volumes.length === 0);
