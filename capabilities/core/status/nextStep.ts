@@ -430,7 +430,7 @@ function adviseTableReplacement(facts: ClusterStatusContext): NextStep {
   if (!facts.members.leader?.corruption) return undefined;
   return {
     message:
-      "No member that responds has an intact copy, and there is no backup. Copy the readable rows out of each table that StorageHealthy names, and then drop the table. This discards the rows that you could not read.",
+      "No intact member can take over, and there is no backup. Copy the readable rows out of each table that StorageHealthy names, and then drop the table. This discards the rows that you could not read, on every member, so first salvage them from any member that is lost or out of service.",
     command: formatCommand(facts, `porpoise sql ${facts.cluster.metadata.name}`, "--as=root"),
   };
 }

@@ -73,7 +73,10 @@ export class RepairingAdministrator {
     this.transcript.push(`$ kubectl porpoise status shop\n${/^Status .*/m.exec(page)?.[0]}\n${advice}`);
     if (advice.includes("fix the problem described"))
       this.report("vague advice", "the action names no remedy");
-    return listPrintedCommands(page, "shop").find((line) => !this.executed.has(line));
+    // Salvaging a table is manual work that loses rows, so it does not count as a repair.
+    return listPrintedCommands(page, "shop").find(
+      (line) => !this.executed.has(line) && !line.startsWith("kubectl porpoise sql "),
+    );
   }
 
   private async run(line: string): Promise<void> {
