@@ -12,7 +12,6 @@ import { readRestoreMarker } from "../dataDirectory/restoreMarker";
 import type { JobProgressTracker } from "../job/progress";
 import { assertVolumeEmpty, resolveRestoreDestination } from "../dataDirectory/target";
 import { selectDatabases, DATABASE_SIZES_QUERY, filterUserDatabases } from "../dump/databases";
-import { ALL_DATABASES_GRANT_PATTERN, grantDatabasesToOwner } from "../dump/init";
 import { PARALLEL_LOAD_OPTIONS, createDatadirFromSql } from "../dump/createDatadir";
 import { EXTERNAL_SOURCE_PATH } from "../../api/wire/backups";
 import type { LoggingDependencies } from "../job/dependencies";
@@ -40,12 +39,8 @@ export async function copyExternalServer(
   try {
     await source.queryRows(buildRowCopySessionSql(source));
     const ownerAccount = quoteAccount(destination.owner, "%");
-    // The agent later sets the password from the Secret. The temporary grant lets the owner's views be
-    // created.
-    const initStatements = [
-      `CREATE USER ${ownerAccount} IDENTIFIED BY RANDOM PASSWORD`,
-      `GRANT ALL ON ${ALL_DATABASES_GRANT_PATTERN} TO ${ownerAccount}`,
-    ];
+    // The agent later sets the password from the Secret.
+    const initStatements = [`CREATE USER ${ownerAccount} IDENTIFIED BY RANDOM PASSWORD`];
     const datadirOptions = {
       mysqld: buildJobMysqldConfig(config, dependencies.signal, dependencies.progress),
       options: { ...options, ...PARALLEL_LOAD_OPTIONS },
@@ -61,8 +56,6 @@ export async function copyExternalServer(
       if (!prepared || config.checkOnly === true) throw new Error(summariseMigrationReport(report));
       const gtids = await copy({ source, mysqld, config, dependencies }, prepared.schema);
       await createTriggers(mysqld, prepared);
-      await mysqld.query(`REVOKE ALL ON ${ALL_DATABASES_GRANT_PATTERN} FROM ${ownerAccount}`);
-      await grantDatabasesToOwner(mysqld, destination.owner);
       if (config.isOnce !== true) await mysqld.query(`SET GLOBAL gtid_purged='+${gtids}'`);
     });
   } finally {

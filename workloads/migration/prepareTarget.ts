@@ -5,6 +5,7 @@
 import type { MigrationJobConfig } from "../../api/wire/externalServer";
 import type { MigrationReport } from "../../api/wire/migrationReport";
 import { getErrorMessage } from "../../utils/errorMessage";
+import { grantDatabasesToOwner } from "../dump/init";
 import type { JobMysqld } from "../job/mysqld";
 import { readAccountMigrationPlan, type AccountMigrationPlan } from "./accounts";
 import { disableUnsafeEvents } from "./events";
@@ -61,6 +62,8 @@ export async function prepareMigrationTarget(
     );
     const setup = new TargetSetup(mysqld, accounts);
     await setup.createAccountsAndDatabases(schema.databases);
+    // MySQL checks the privileges of the owner when it creates a view on one of the owner's views.
+    await grantDatabasesToOwner(mysqld, destination.owner);
     const trial = await runSchemaTrial(mysqld, {
       objects,
       querySource: (sql) => source.queryRows(sql),

@@ -29,6 +29,9 @@ export const getMysqlErrno = (error: unknown): number | undefined =>
  */
 export type CommittedGtidReader = (server: ExternalServerSession) => Promise<GtidSet>;
 
+/** `quoteString` relies on them. */
+const ENABLE_BACKSLASH_ESCAPES_SQL = "SET SESSION sql_mode=REPLACE(@@sql_mode, 'NO_BACKSLASH_ESCAPES', '')";
+
 export class ExternalServerSession {
   private constructor(
     readonly endpoint: Endpoint,
@@ -66,6 +69,7 @@ export class ExternalServerSession {
         sql: "SELECT VERSION() version",
         timeout: queryTimeoutMs,
       });
+      await connection.query({ sql: ENABLE_BACKSLASH_ESCAPES_SQL, timeout: queryTimeoutMs });
       return new ExternalServerSession(endpoint, connection, queryTimeoutMs, String(versionRow?.["version"]));
     } catch (cause) {
       const reason =
