@@ -165,6 +165,8 @@ export interface DumpManifest extends Omit<BackupManifest, "format"> {
    * a view on top of such a view.
    */
   readonly lostDefiners: readonly string[];
+  /** Users' accounts (user@host) that had a secondary password, which the dump omits. Absent up to 0.5.0. */
+  readonly dualPasswordAccounts?: readonly string[];
   /** Absent up to 0.5.0. */
   readonly checksums?: readonly DumpedTableChecksum[];
 }

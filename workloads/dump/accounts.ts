@@ -16,7 +16,8 @@ import { revokeOrphanedGrants } from "./orphanedGrants";
  * `kind` is the account's type in `porpoise.account`, or null if a user created it. The account for remote
  * root logins is excluded, because each cluster manages its own.
  */
-const ACCOUNTS = `SELECT u.user, u.host, MIN(SUBSTRING_INDEX(a.name, ':', 1)) kind
+const ACCOUNTS = `SELECT u.user, u.host, MIN(SUBSTRING_INDEX(a.name, ':', 1)) kind,
+    MAX(JSON_CONTAINS_PATH(u.user_attributes, 'one', '$.additional_password')) has_secondary
   FROM mysql.user u LEFT JOIN porpoise.account a ON SUBSTRING(a.name, LOCATE(':', a.name) + 1) = CONVERT(u.user USING utf8mb4)
     AND SUBSTRING_INDEX(a.name, ':', 1) IN ('root', 'app', 'system')
   WHERE NOT (${IS_REMOTE_ROOT_SQL}) GROUP BY u.user, u.host ORDER BY u.user, u.host`;
@@ -29,6 +30,7 @@ export interface AccountsDump {
   /** The names of the administrator accounts that were created from the cluster's Secret. */
   readonly administrators: readonly string[];
   readonly lostDefiners: readonly string[];
+  readonly dualPasswordAccounts: readonly string[];
 }
 
 export interface AccountsDumpOptions {
@@ -70,6 +72,9 @@ export async function dumpAccounts(
     ]),
     grantsSql: text(granted.filter((grant) => databases.includes(getObjectGrantDatabase(grant) ?? ""))),
     administrators: [...new Set(administrators)],
+    dualPasswordAccounts: accounts
+      .filter(({ kind, has_secondary }) => kind === null && Number(has_secondary) === 1)
+      .map(({ user, host }) => `${user}@${host}`),
     lostDefiners: await findMissingDefiners(query, accounts),
   };
 }

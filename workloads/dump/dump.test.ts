@@ -129,7 +129,10 @@ describe("account dump", () => {
         return Promise.resolve([{ definer: "ann@%" }, { definer: "legacy@10.%" }]);
       if (!statement.includes("mysql.user")) return Promise.resolve((responses[statement] ?? []) as never);
       const all = [named("admin", "root"), named("ann"), named("mysql.sys"), named("agent", "system")];
-      return Promise.resolve([...all, named("porpoise_repl", "system")]);
+      return Promise.resolve([
+        ...all.map((one) => ({ ...one, has_secondary: 1 })),
+        named("porpoise_repl", "system"),
+      ]);
     };
     expect(await dumpAccounts(query, { databases: ["shop"], mustLoadGrantTables: true })).toEqual({
       accountsSql: [
@@ -142,6 +145,7 @@ describe("account dump", () => {
       ].join("\n"),
       grantsSql: "SET NAMES utf8mb4;\nGRANT SELECT ON `shop`.`t` TO `ann`@`%`;\n",
       administrators: ["admin"],
+      dualPasswordAccounts: ["ann@%"],
       lostDefiners: ["legacy@10.%"],
     });
     expect(queries[0]).toBe("FLUSH PRIVILEGES");

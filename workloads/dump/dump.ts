@@ -56,10 +56,11 @@ export async function readDumpManifest(
 async function copyAndDump(work: BackupAttempt<DumpJobConfig>): Promise<DumpManifest> {
   const { config, dependencies, datadir } = work;
   const { mysqld, begunAt, dataAt, version, options, dataOptions } = await cloneBackupSource(work);
-  const { gtids, schemaScripts, files, administrators, lostDefiners, checksums } = await dumpCopy(work, {
-    mysqld,
-    options: dataOptions,
-  });
+  const { gtids, schemaScripts, files, administrators, lostDefiners, dualPasswordAccounts, checksums } =
+    await dumpCopy(work, {
+      mysqld,
+      options: dataOptions,
+    });
   dependencies.progress.startPhase("checking");
   const { scratch: scratchFolder, clients } = config;
   await rm(datadir, { recursive: true, force: true });
@@ -88,6 +89,7 @@ async function copyAndDump(work: BackupAttempt<DumpJobConfig>): Promise<DumpMani
     parts,
     administrators,
     lostDefiners,
+    dualPasswordAccounts,
     checksums,
     files: files.map(({ identity, sections }) => ({
       ...identity,
@@ -145,7 +147,10 @@ interface StoredDumpFile {
 
 const LARGE_TABLES_QUERY = `SELECT table_schema db, table_name name FROM information_schema.tables WHERE data_length >= ${LARGE_TABLE_BYTES}`;
 
-interface DumpContents extends Pick<DumpManifest, "administrators" | "lostDefiners" | "checksums"> {
+interface DumpContents extends Pick<
+  DumpManifest,
+  "administrators" | "lostDefiners" | "dualPasswordAccounts" | "checksums"
+> {
   readonly files: readonly StoredDumpFile[];
   /** The same files without rows, for verification. */
   readonly schemaScripts: readonly CompressedSchemaScript[];

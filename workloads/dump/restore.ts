@@ -112,6 +112,11 @@ export async function restoreLogicalBackup(
       getBackupDataOptions(manifest, config.options),
       dependencies.progress,
     );
+    const { dualPasswordAccounts = [] } = manifest;
+    if (dualPasswordAccounts.length > 0 && config.isScratch !== true)
+      dependencies.progress.warn?.(
+        `A dump has no secondary passwords, so clients of these accounts need the primary one: ${dualPasswordAccounts.join(", ")}.`,
+      );
     accounts = await listRestoredUserAccounts(server);
     if (config.follows === true) for (const one of buildReplicaStatements(manifest)) await server.query(one);
   });

@@ -43,7 +43,7 @@ export function isDumpManifest(text: string): boolean {
  */
 export function parseDumpManifest(path: string, text: string): DumpManifest {
   const manifest = parseCommonManifestFields(path, text, 2) as unknown as DumpManifest;
-  const { files, parts, administrators, lostDefiners, checksums = [] } = manifest;
+  const { files, parts, administrators, lostDefiners, checksums = [], dualPasswordAccounts = [] } = manifest;
   if (![administrators, lostDefiners].every((names) => Array.isArray(names) && names.every(isNonEmptyString)))
     throw new InvalidManifestError(
       `the manifest of ${path} has no valid "administrators" or "lostDefiners" list`,
@@ -52,6 +52,8 @@ export function parseDumpManifest(path: string, text: string): DumpManifest {
     throw new InvalidManifestError(`the manifest of ${path} has no valid "files" list`);
   if (!Array.isArray(checksums) || !checksums.every(isTableChecksum))
     throw new InvalidManifestError(`the manifest of ${path} has an invalid "checksums" list`);
+  if (!Array.isArray(dualPasswordAccounts) || !dualPasswordAccounts.every(isNonEmptyString))
+    throw new InvalidManifestError(`the manifest of ${path} has an invalid "dualPasswordAccounts" list`);
   const named = files.flatMap((file) => file.parts);
   const mismatchIndex = parts.findIndex(({ name }, at) => name !== named[at]);
   if (mismatchIndex >= 0 || named.length !== parts.length)
