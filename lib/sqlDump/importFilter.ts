@@ -111,9 +111,12 @@ export async function* filterDump(
 export async function* applyImportFilter(
   source: AsyncIterable<Buffer>,
   options?: ImportFilterOptions,
+  onPiece?: (piece: SqlPiece) => void,
 ): AsyncGenerator<Buffer> {
-  for await (const pieces of filterDump(source, options))
+  for await (const pieces of filterDump(source, options)) {
+    if (onPiece) pieces.forEach(onPiece);
     yield Buffer.from(pieces.map(formatSqlPiece).join(""), "latin1");
+  }
 }
 
 /** Leaves a handwritten file unconverted, but lets the client follow its double-byte character set. */

@@ -25,6 +25,7 @@ import {
   selectSqlFromFilter,
 } from "../../lib/sqlDump/importFilter";
 import { StatementRejectedError } from "../../lib/sqlDump/client";
+import { ExportReview } from "./exportReview";
 import { loadSqlStream } from "./load";
 import { createDatadirFromSql } from "./createDatadir";
 import { MISSING_DEFINER_HINT, explainSqlError } from "../../lib/sqlDump/sqlErrorHints";
@@ -35,7 +36,7 @@ const PATH = "sql";
 /** A temporary role with the administrator's privileges. */
 const ROLE = "porpoise_init";
 const ACCOUNTS_QUERY = "SELECT user user, host host FROM mysql.user";
-export const ALL_DATABASES_GRANT_PATTERN = "`%`.*";
+const ALL_DATABASES_GRANT_PATTERN = "`%`.*";
 
 export interface SqlInitDependencies {
   readonly store: BackupObjectStore | undefined;
@@ -53,17 +54,17 @@ export async function initialiseFromSql(
 ): Promise<void> {
   const { data, options, database, owner, sql } = config;
   const target = resolveRestoreDestination({ data });
-  if ((await readRestoreMarker(target))?.path === PATH) return;
+  if ((await readRestoreMarker(target, dependencies.progress))?.path === PATH) return;
   await assertVolumeEmpty(data);
   const files = (await Promise.all(sql.map((source) => listSqlFiles(source, dependencies.store)))).flat();
-  const mysqld = buildJobMysqldConfig(config, dependencies.signal);
+  const mysqld = buildJobMysqldConfig(config, dependencies.signal, dependencies.progress);
   dependencies.progress.startPhase("loading");
   const version = await readMysqldBinaryVersion(mysqld);
   await createDatadirFromSql(
     target,
     { mysqld, options, path: PATH, clusterId: "", initStatements: buildOwnerStatements(config, version) },
     async (server) => {
-      const { signal } = dependencies;
+      const { signal, progress } = dependencies;
       const clientConfig: MysqlClientConfig = {
         socket: server.socket,
         user: owner,
@@ -71,13 +72,19 @@ export async function initialiseFromSql(
         clients: config.clients,
       };
       await createDatabase(server, config);
+      const review = new ExportReview(`${owner}@%`);
       for (const file of files) {
+        // The temporary grant on all databases then matches none.
+        if (await hasLiteralGrants(server)) await grantDatabasesToOwner(server, owner);
+        review.startFile(database);
         const existingAccounts = new Set(
           (await server.query(ACCOUNTS_QUERY)).map(({ user, host }) => `${user}@${host}`),
         );
-        await loadFile(clientConfig, file, { database, existingAccounts, progress: dependencies.progress });
+        await loadFile(clientConfig, file, { database, existingAccounts, progress, review });
+        await server.inOneSession((query) => review.endFile(query));
         if (getSeriesFeatures(version).allowsMissingDefiners === true) await assertDefiners(server, file);
       }
+      for (const warning of review.listWarnings()) progress.warn?.(warning);
       await server.query(`DROP ROLE ${ROLE}`);
       await server.query(`REVOKE ALL ON ${ALL_DATABASES_GRANT_PATTERN} FROM ${quoteAccount(owner, "%")}`);
       await grantDatabasesToOwner(server, owner);
@@ -98,13 +105,13 @@ async function createDatabase(
   });
 }
 
-/**
- * Grants the owner all privileges on every user database. A database name in a grant is a pattern unless
- * `partial_revokes` is on.
- */
+/** A database name in a grant is a pattern unless `partial_revokes` is on. */
+const hasLiteralGrants = async (server: Pick<JobMysqld, "query">): Promise<boolean> =>
+  Number((await server.query("SELECT @@partial_revokes is_literal"))[0]?.["is_literal"]) === 1;
+
+/** Grants the owner all privileges on every user database. */
 export async function grantDatabasesToOwner(server: Pick<JobMysqld, "query">, owner: string): Promise<void> {
-  const [row] = await server.query("SELECT @@partial_revokes is_literal");
-  const isLiteral = Number(row?.["is_literal"]) === 1;
+  const isLiteral = await hasLiteralGrants(server);
   for (const { name } of filterUserDatabases(await server.query(DATABASE_SIZES_QUERY))) {
     const pattern = isLiteral ? name : name.replace(/([_%\\])/g, "\\$1");
     await server.query(`GRANT ALL ON ${quoteIdentifier(pattern)}.* TO ${quoteAccount(owner, "%")}`);
@@ -158,13 +165,14 @@ interface LoadOptions {
   readonly database: string;
   /** The existing accounts, as user@host. */
   readonly existingAccounts: ReadonlySet<string>;
+  readonly review: ExportReview;
   readonly progress: JobProgressTracker;
 }
 
 async function loadFile(
   server: MysqlClientConfig,
   file: SqlFile,
-  { database, existingAccounts, progress }: LoadOptions,
+  { database, existingAccounts, progress, review }: LoadOptions,
 ): Promise<void> {
   const counted = async function* (): AsyncGenerator<Buffer> {
     for await (const chunk of file.open()) {
@@ -180,7 +188,7 @@ async function loadFile(
     await loadSqlStream(
       server,
       filter
-        ? applyImportFilter(stream, { ...filter, accounts: existingAccounts })
+        ? applyImportFilter(stream, { ...filter, accounts: existingAccounts }, (piece) => review.add(piece))
         : followDoubleByteCharset(stream, firstBytes),
       database,
     );

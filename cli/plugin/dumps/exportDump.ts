@@ -20,7 +20,7 @@ import { fillDumpSkeleton } from "../../../lib/sqlDump/skeleton";
 import { formatSqlPiece, type SqlStatement } from "../../../lib/sqlDump/statements";
 import { readTableDefinition } from "../../../lib/sqlDump/table";
 import { CliError, createUsageError, toCliError } from "../framework/errors";
-import { formatAnnotation } from "./annotations";
+import { formatAnnotation } from "../../../lib/sqlDump/exportComments";
 import { setsDefiner } from "./effects";
 import { recordColumnChecksums } from "./generatedValues";
 import {

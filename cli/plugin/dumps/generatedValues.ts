@@ -2,19 +2,11 @@
  * MySQL computes stored generated columns again when it loads a row, and no dump knows the settings of the session
  * that wrote each row. An export therefore records a checksum of each such column, which an import compares.
  */
-import { quoteIdentifier, quoteQualifiedName } from "../../../api/mysql/quote";
+import { buildColumnChecksumQuery, formatAnnotation } from "../../../lib/sqlDump/exportComments";
 import type { RowClient } from "../../../lib/sqlDump/rows";
 import { groupByKey } from "../../../utils/groupBy";
-import { formatAnnotation } from "./annotations";
 import type { ColumnChecksum } from "./effects";
 import type { QueryClient } from "./podClient";
-
-function buildChecksumQuery(db: string, table: string, columns: readonly string[]): string {
-  const sums = columns.map(
-    (column) => `IFNULL(SUM(CRC32(CAST(${quoteIdentifier(column)} AS BINARY)) + 1), 0)`,
-  );
-  return `SELECT CONCAT_WS(' ', ${sums.join(", ")}) sums FROM ${quoteQualifiedName(db, table)}`;
-}
 
 /** Returns the comments for one table, from the snapshot that also supplies its rows. */
 export async function recordColumnChecksums(
@@ -23,7 +15,7 @@ export async function recordColumnChecksums(
   table: string,
   columns: readonly string[],
 ): Promise<Buffer> {
-  client.send(`${buildChecksumQuery(db, table, columns)};\n`);
+  client.send(`${buildColumnChecksumQuery(db, table, columns)};\n`);
   let line = "";
   while (!line.endsWith("\n")) line += (await client.read()).toString();
   const comments = line
@@ -43,7 +35,7 @@ export async function findChangedColumns(
   await session.query("SET time_zone='+00:00', sql_mode='', max_execution_time=0, sql_big_selects=1");
   for (const [table, columns] of groupByKey(recorded, (one) => one.table)) {
     const [row] = await session.query(
-      buildChecksumQuery(
+      buildColumnChecksumQuery(
         db,
         table,
         columns.map(({ column }) => column),

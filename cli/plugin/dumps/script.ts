@@ -14,7 +14,8 @@ import {
   type SqlPiece,
   type SqlStatement,
 } from "../../../lib/sqlDump/statements";
-import { parseAnnotation, type DumpAnnotation } from "./annotations";
+import type { DumpAnnotation } from "../../../lib/sqlDump/exportComments";
+import { parseAnnotation } from "./annotations";
 import { splitCompoundStatement } from "./compound";
 import { keepsDefiner } from "./definers";
 import type { ImportContext } from "./destination";
