@@ -54,6 +54,8 @@ export class GroupRun {
     readonly group: CaseGroup,
     readonly directory: string,
     private readonly paths: readonly PathName[],
+    /** Is added to every port and subnet, so that groups can run concurrently. */
+    readonly offset: number,
   ) {
     this.databases = group.cases.map(({ database }) => database);
     this.accounts = group.cases.flatMap(({ accounts }) => accounts);
@@ -74,9 +76,13 @@ export class GroupRun {
       await work().catch((error: unknown) => this.addFault(path, getErrorMessage(error)));
   }
 
+  log(text: string): void {
+    console.log(`[seed ${this.group.firstSeed}, ${process.uptime().toFixed(0)} s] ${text}`);
+  }
+
   addFault(label: string, text: string): void {
     this.faults.push(`${label}: ${text}`);
-    console.log(`  FAULT ${label}: ${text}`);
+    this.log(`FAULT ${label}: ${text}`);
   }
 
   /** Runs each case's statements in a session of its own. */
@@ -132,8 +138,8 @@ export class GroupRun {
       counts[verdict] += 1;
       if (verdict === "fault") this.addFault(label, formatDifference(difference));
     }
-    console.log(
-      `  ${process.uptime().toFixed(0)} s, ${label}: compared ${facts.length} facts. Differences: ${counts.reported} reported, ${counts["as on a replica"]} as on a replica, ${counts.fault} unexplained`,
+    this.log(
+      `${label}: compared ${facts.length} facts. Differences: ${counts.reported} reported, ${counts["as on a replica"]} as on a replica, ${counts.fault} unexplained`,
     );
   }
 }

@@ -14,6 +14,10 @@ import { checkMigration } from "./paths/migration";
 import { checkSites } from "./paths/sites";
 import { runOnPlainMysql } from "./plainMysql";
 
+/** The number of groups that run at a time. */
+const LANES = 2;
+const ADDRESSES_PER_LANE = 5;
+
 function readPaths(): readonly PathName[] {
   if (!process.env["ONLY"]) return PATH_NAMES;
   return process.env["ONLY"].split(",").map((text) => {
@@ -46,22 +50,27 @@ async function main(directory: string): Promise<boolean> {
   await installMysqlPackage();
   await bundlePodPrograms();
   const failures: string[] = [];
-  for (let seed = firstSeed; seed < firstSeed + cases; seed += groupSize) {
-    const count = Math.min(groupSize, firstSeed + cases - seed);
-    const group = generateCaseGroup(seed, count, TESTED_MYSQL_SERIES);
-    console.log(
-      `Cases ${seed} to ${seed + count - 1} share these server options: ${JSON.stringify(group.options)}`,
-    );
-    const run = new GroupRun(group, mkdtempSync(join(directory, "g")), paths);
-    await runGroup(run).catch((error: unknown) => run.addFault("source", getErrorMessage(error)));
-    rmSync(run.directory, { recursive: true, force: true });
-    if (run.faults.length > 0)
-      failures.push(
-        `${formatCount(run.faults.length, "fault")}: make test-round-trip MYSQL=${TESTED_MYSQL_SERIES} SEED=${seed} CASES=${count} GROUP=${count}`,
+  const seeds = Array.from({ length: Math.ceil(cases / groupSize) }, (_, at) => firstSeed + at * groupSize);
+  const pendingSeeds = seeds.values();
+  const runLane = async (lane: number): Promise<void> => {
+    for (const seed of pendingSeeds) {
+      const count = Math.min(groupSize, firstSeed + cases - seed);
+      const group = generateCaseGroup(seed, count, TESTED_MYSQL_SERIES);
+      console.log(
+        `Cases ${seed} to ${seed + count - 1} share these server options: ${JSON.stringify(group.options)}`,
       );
-  }
+      const run = new GroupRun(group, mkdtempSync(join(directory, "g")), paths, lane * ADDRESSES_PER_LANE);
+      await runGroup(run).catch((error: unknown) => run.addFault("source", getErrorMessage(error)));
+      rmSync(run.directory, { recursive: true, force: true });
+      if (run.faults.length > 0)
+        failures.push(
+          `${formatCount(run.faults.length, "fault")}: make test-round-trip MYSQL=${TESTED_MYSQL_SERIES} SEED=${seed} CASES=${count} GROUP=${count}`,
+        );
+    }
+  };
+  await Promise.all(Array.from({ length: LANES }, (_, lane) => runLane(lane)));
   console.log(
-    `${failures.length === 0 ? "Passed" : "Failed"}: ${formatCount(cases, "case")} on MySQL ${TESTED_MYSQL_SERIES}, through ${paths.length} of ${PATH_NAMES.length} paths. Up to ${groupSize} cases shared each of ${formatCount(Math.ceil(cases / groupSize), "set")} of server options.`,
+    `${failures.length === 0 ? "Passed" : "Failed"}: ${formatCount(cases, "case")} on MySQL ${TESTED_MYSQL_SERIES}, through ${paths.length} of ${PATH_NAMES.length} paths. Up to ${groupSize} cases shared each of ${formatCount(seeds.length, "set")} of server options.`,
   );
   for (const failure of failures) console.log(failure);
   return failures.length === 0;

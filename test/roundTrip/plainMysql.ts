@@ -22,15 +22,15 @@ export interface PlainServer {
   readonly port: number;
 }
 
-/** Returns an initialised data directory with time zones, which the groups of a run share. */
-async function ensureTemplate({ directory: groupDirectory, group }: GroupRun): Promise<string> {
+/** Returns an initialised data directory with time zones, which the groups of a lane share. */
+async function ensureTemplate({ directory: groupDirectory, group, offset }: GroupRun): Promise<string> {
   const nameCase = group.options.initial["lower_case_table_names"] ?? "0";
-  const directory = join(groupDirectory, `../template-${nameCase}`);
+  const directory = join(groupDirectory, `../template-${offset}-${nameCase}`);
   const datadir = join(directory, "data");
   if (existsSync(datadir)) return datadir;
   const server = await ExternalTestServer.start(TESTED_MYSQL_SERIES, {
     directory,
-    port: PORTS.source,
+    port: offset + PORTS.source,
     initialOptions: [`--lower-case-table-names=${nameCase}`],
   });
   await server
@@ -46,7 +46,7 @@ async function ensureTemplate({ directory: groupDirectory, group }: GroupRun): P
 }
 
 export async function startPlainServer(run: GroupRun, role: keyof typeof PORTS): Promise<PlainServer> {
-  const [directory, port] = [run.createDirectory(role), PORTS[role]];
+  const [directory, port] = [run.createDirectory(role), run.offset + PORTS[role]];
   await cp(await ensureTemplate(run), join(directory, "data"), { recursive: true });
   const settings = {
     ...run.group.options.initial,

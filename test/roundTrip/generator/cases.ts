@@ -23,6 +23,7 @@ export interface GeneratedCase {
 }
 
 export interface CaseGroup {
+  readonly firstSeed: number;
   readonly options: OptionHistory;
   readonly cases: readonly GeneratedCase[];
 }
@@ -32,6 +33,7 @@ export function generateCaseGroup(firstSeed: number, count: number, series: stri
   const options = generateServerOptions(firstSeed);
   const finalOptions = { ...options.initial, ...options.changed };
   return {
+    firstSeed,
     options,
     cases: Array.from({ length: count }, (_, at) => generateCase(firstSeed + at, finalOptions, series)),
   };

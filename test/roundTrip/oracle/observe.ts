@@ -34,13 +34,15 @@ export async function observeServer(login: ConnectionOptions, scope: Observation
 
 /**
  * Hides the name of the object's own database, so that a renamed copy equals the original unless it still refers to
- * it. Also hides whether a table is encrypted, which is a property of the cluster.
+ * it. Also hides whether a table is encrypted, which is a property of the cluster, and the character set of an
+ * ASCII word in an expression, which ALTER TABLE changes to that of the column.
  */
 const normaliseDefinition = (text: string | null, database: string): string =>
   String(text)
     .replaceAll(quoteName(database), database)
     .replaceAll(database, "<database>")
-    .replace(/ ?ENCRYPTION='Y'/, "")
+    .replace(/ ?ENCRYPTION='[YN]'/, "")
+    .replace(/_\w+(\\'\w*\\')/g, "$1")
     .trim();
 
 function describeDefinition({ view, kind, key, ignored }: CatalogueQuery, row: CatalogueRow): Fact[] {
@@ -52,7 +54,8 @@ function describeDefinition({ view, kind, key, ignored }: CatalogueQuery, row: C
   const compared = row["DATA_TYPE"] === "timestamp" ? { ...row, COLUMN_DEFAULT: null } : row;
   for (const [column, value] of Object.entries(compared)) {
     const separateKind = SEPARATE_COLUMNS[column];
-    if (separateKind) facts.push({ ...subject, kind: separateKind, value: String(value) });
+    if (separateKind)
+      facts.push({ ...subject, part: parts.join(" "), kind: separateKind, value: String(value) });
     else if (!ignored?.test(column)) attributes.push(`${column}=${normaliseDefinition(value, database)}`);
   }
   return [...facts, { ...subject, kind, value: attributes.join(" ") }];

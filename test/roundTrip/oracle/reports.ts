@@ -18,6 +18,9 @@ const ACCOUNT_PARTS: Readonly<Record<string, readonly string[]>> = {
 
 const reportColumn = (object: string, part: string): Report => ({ object, kind: "generated values", part });
 
+const reportAccounts = (list: string, part: string): Report[] =>
+  list.split(", ").map((name) => ({ object: name.replace("@%", ""), kind: "account", part }));
+
 const READERS: readonly (readonly [RegExp, (...groups: string[]) => Report[]])[] = [
   [
     /^These generated columns have other values than in the source[^:]*: (.+)\.$/,
@@ -41,12 +44,16 @@ const READERS: readonly (readonly [RegExp, (...groups: string[]) => Report[]])[]
   ],
   [
     /^(?:Account|Each of the accounts) (.+) is locked and gets a random password/,
-    (list) =>
-      list.split(", ").map((name) => ({ object: name.replace("@%", ""), kind: "account", part: "password" })),
+    (list) => reportAccounts(list, "password"),
   ],
   [
     /^These events were created or altered on the source after the copy, and stay disabled[^:]*: (.+)\.$/,
-    (list) => list.split(", ").map((object) => ({ object, kind: "event status", part: "EVENTS" })),
+    (list) => list.split(", ").map((object) => ({ object, kind: "event status", part: "" })),
+  ],
+  [/^A dump has no secondary passwords[^:]*: (.+)\.$/, (list) => reportAccounts(list, "secondary password")],
+  [
+    /^These exported objects had another definer[^:]*: (.+)\.$/,
+    (list) => list.split(", ").map((object) => ({ object, kind: "definer", part: "" })),
   ],
 ];
 

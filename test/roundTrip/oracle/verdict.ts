@@ -25,8 +25,11 @@ export function judgeDifference(
   difference: Difference,
   { warnings, replicaDifferences, isReplica }: Excuses,
 ): Verdict {
-  const { kind, part, actual } = difference;
-  const object = formatObjectName(difference);
+  const { database, kind, actual } = difference;
+  // Warnings name a trigger without its table.
+  const { name, part } =
+    kind === "definer" && difference.part !== "" ? { name: difference.part, part: "" } : difference;
+  const object = formatObjectName({ database, name });
   // No report makes up for an object that is missing.
   if (actual === undefined) return "fault";
   if (readReports(warnings).some((one) => one.object === object && one.kind === kind && one.part === part))

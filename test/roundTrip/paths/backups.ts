@@ -21,7 +21,7 @@ import {
 export async function runBackupPaths(run: GroupRun, plain: Expectations): Promise<void> {
   const cluster = await startRelaxedCluster({
     ...buildClusterOptions(run.group.options.initial),
-    subnet: SUBNETS.source,
+    subnet: run.offset + SUBNETS.source,
   });
   const service = await openPrimaryService(cluster);
   let archiver: ArchiverProcess | undefined;

@@ -78,10 +78,10 @@ async function checkEncryption(run: GroupRun, primary: LoopbackInstance): Promis
   const tables = await primary.sql(
     `SELECT table_name name, MAX(generation_expression <> '') OR MAX(data_type = 'timestamp') mayChange
      FROM information_schema.tables JOIN information_schema.columns USING (table_schema, table_name)
-     WHERE table_schema LIKE 'case%' AND create_options NOT LIKE '%ENCRYPTION%' GROUP BY 1`,
+     WHERE table_schema LIKE 'case%' AND create_options NOT LIKE '%ENCRYPTION=_Y%' GROUP BY 1`,
   );
   for (const { name, mayChange } of tables)
-    if (mayChange) console.log(`  encrypt: refused to rebuild ${name}`);
+    if (mayChange) run.log(`encrypt: refused to rebuild ${name}`);
     else run.addFault("encrypt", `${name} is not encrypted`);
 }
 
@@ -94,7 +94,7 @@ export async function observeVolume(
 ): Promise<Fact[]> {
   const cluster = await startRelaxedCluster({
     ...buildClusterOptions(run.finalOptions),
-    subnet: SUBNETS.restored,
+    subnet: run.offset + SUBNETS.restored,
     clusterId: "7d3c1a52-0000-4000-8000-000000000151",
     restoredVolume: volume,
     ...overrides,

@@ -63,9 +63,10 @@ export async function checkSqlBootstrap(
 ): Promise<void> {
   const [folder, data] = [run.createDirectory("sql"), run.createDirectory("volume")];
   for (const { database, statements } of run.group.cases) {
-    const setup = statements.initial.slice(0, statements.initial.indexOf(`USE ${database}`) + 1);
-    const sql = [Buffer.from(`${setup.join(";\n")};\n`), readFileSync(join(exports, database))];
-    writeFileSync(join(folder, `${database}.sql`), Buffer.concat(sql));
+    const setup = statements.initial.slice(0, statements.initial.indexOf(`USE ${database}`));
+    writeFileSync(join(folder, `${database}-1.sql`), `${setup.join(";\n")};\n`);
+    const sql = [Buffer.from(`USE ${database};\n`), readFileSync(join(exports, database))];
+    writeFileSync(join(folder, `${database}-2.sql`), Buffer.concat(sql));
   }
   const warnings = await runJob(run, "init", {
     data,

@@ -64,11 +64,11 @@ async function migrate(run: GroupRun, source: PlainServer, plain: Expectations):
   const warnings = await runJob(run, JOB_COMMAND.migrate, { ...config, data, options });
   const cluster = await startRelaxedCluster({
     ...buildClusterOptions(run.finalOptions),
-    subnet: SUBNETS.migrated,
+    subnet: run.offset + SUBNETS.migrated,
     restoredVolume: data,
-    site: { clusterId: EXTERNAL_SERVER_ID, host: "127.0.0.1", port: LINK_PORT, begins: true },
+    site: { clusterId: EXTERNAL_SERVER_ID, host: "127.0.0.1", port: run.offset + LINK_PORT, begins: true },
   });
-  const link = startReplicationLinkProcess(cluster, LINK_PORT, config);
+  const link = startReplicationLinkProcess(cluster, run.offset + LINK_PORT, config);
   try {
     const primary = await cluster.waitForPrimary({ limitMs: STEP_TIMEOUT_MS });
     await source.server.run(buildOptionChanges(run));

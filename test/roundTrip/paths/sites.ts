@@ -20,7 +20,7 @@ import { buildClusterOptions, getLogin, observeNewPrimary, SUBNETS } from "./clu
 export async function checkSites(run: GroupRun, plain: Expectations): Promise<void> {
   // These options also rule out a rollback.
   const { binlog_transaction_compression, binlog_row_value_options, ...options } = run.finalOptions;
-  const sites = new TwoSiteHarness(SUBNETS.sites);
+  const sites = new TwoSiteHarness(run.offset + SUBNETS.sites);
   try {
     await sites.start({ a: 1, b: 1 }, buildClusterOptions(options));
     const [first, second] = [await sites.leader("a"), await sites.leader("b")];
@@ -44,7 +44,7 @@ export async function checkSites(run: GroupRun, plain: Expectations): Promise<vo
       run.compare("site, rolled back again", expected, await run.observe(getLogin(second)), {
         isReplica: true,
       });
-    else if (isDependent(reason)) console.log(`  site: refused the second rollback: ${reason}`);
+    else if (isDependent(reason)) run.log(`site: refused the second rollback: ${reason}`);
     else throw new Error(`the refusal names no table: ${reason}`);
   } finally {
     await sites.close();

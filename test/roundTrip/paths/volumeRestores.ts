@@ -106,6 +106,6 @@ export async function checkSkips(
   await check("skip with a conflict", [conflicting]).catch((error: unknown) => {
     const names = [conflicting.mistake.table, conflicting.gtid];
     if (!names.every((name) => getErrorMessage(error).replaceAll("`", "").includes(name))) throw error;
-    console.log(`  skip with a conflict: refused, naming ${names.join(" and ")}`);
+    source.run.log(`skip with a conflict: refused, naming ${names.join(" and ")}`);
   });
 }
