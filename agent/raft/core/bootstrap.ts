@@ -72,6 +72,13 @@ export function onIntentReceived(
     (current) =>
       mustSendHello(current) ? onHelloTimer(withIntent(current), input) : withoutActions(withIntent(current)),
     (current) => (stopped === true ? onClusterStopping(current, input) : withoutActions(current)),
+    // Clients are waiting after a data swap, and a sole voter has no other leader to wait for.
+    (current) =>
+      withoutActions(
+        state.intent?.isSwapPending === true && listVoters(current).length === 1
+          ? scheduleImmediateElection(current, input)
+          : current,
+      ),
   );
 }
 
