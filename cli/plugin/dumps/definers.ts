@@ -2,9 +2,9 @@
 import { splitAccountName } from "../../../api/mysql/accountName";
 import { quoteAccountText, quoteIdentifier } from "../../../api/mysql/quote";
 import { groupByKey } from "../../../utils/groupBy";
-import { CliError } from "../framework/errors";
 import { formatObject, type ImportContext } from "./destination";
 import type { DumpObject } from "./effects";
+import { PRIVILEGE_BY_KIND } from "./server";
 
 export const keepsDefiner = (
   { server, effects }: ImportContext,
@@ -14,13 +14,32 @@ export const keepsDefiner = (
   server.accounts !== undefined &&
   (server.accounts.get(definer) ?? effects.createdAccounts.has(definer));
 
-/** @throws CliError if the import would stop at a definer's missing privileges */
+/** The dump's own grants before `line` are assumed to suffice. */
+const lacksPrivilege = (
+  { effects, names, privileges }: ImportContext,
+  { kind, db, definer }: DumpObject,
+  line = Infinity,
+): boolean =>
+  privileges.get(names.resolve(db))?.has(`${PRIVILEGE_BY_KIND[kind]} ${definer}`) === false &&
+  (effects.grantLine === undefined || effects.grantLine > line);
+
+/** The import would stop at these objects if they kept their definers, so the importing account takes them. */
+export const listReassignedObjects = (context: ImportContext): DumpObject[] =>
+  [...context.effects.objectUse.firstLines].flatMap(([object, line]) =>
+    !object.runsAsInvoker && keepsDefiner(context, object.definer) && lacksPrivilege(context, object, line)
+      ? [object]
+      : [],
+  );
+
 export function describeDefiners(context: ImportContext): string[] {
-  const objects = [...context.effects.objects.values()].filter(({ runsAsInvoker }) => !runsAsInvoker);
+  const reassigned = new Set(listReassignedObjects(context));
+  const objects = [...new Set([...context.effects.objects.values(), ...reassigned])].filter(
+    ({ runsAsInvoker }) => !runsAsInvoker,
+  );
   return [...groupByKey(objects, ({ definer }) => definer)].flatMap(([definer, owned]) => {
     const runner = keepsDefiner(context, definer) ? definer : context.server.account;
     if (splitAccountName(runner).user !== splitAccountName(context.server.account).user)
-      return describeMissingPrivileges(context, runner, owned);
+      return describeMissingPrivileges(context, runner, owned, reassigned);
     const isRoot = context.server.applicationDatabase === undefined;
     if (!isRoot && (definer ?? runner) === runner) return [];
     const reason = definer === runner ? "the dump names that definer" : explainReplacement(context, definer);
@@ -44,21 +63,23 @@ function describeMissingPrivileges(
   context: ImportContext,
   definer: string,
   objects: readonly DumpObject[],
+  reassigned: ReadonlySet<DumpObject>,
 ): string[] {
   return [...groupByKey(objects, ({ db }) => context.names.resolve(db))].flatMap(([db, inDatabase]) => {
-    if (
-      context.unprivilegedAccounts.get(db)?.has(definer) !== true ||
-      context.effects.grantLine !== undefined
-    )
-      return [];
     const pattern = context.server.options["partial_revokes"] === "ON" ? db : db.replace(/[_%\\]/g, "\\$&");
-    const problem = `definer ${definer} has no privileges on the database ${db}`;
+    const problem = `definer ${definer} lacks privileges on the database ${db}`;
     const remedy = `Grant them as root, for example with GRANT ALL ON ${quoteIdentifier(pattern)}.* TO ${quoteAccountText(definer)}`;
-    const used = inDatabase.filter(({ isUsed }) => isUsed);
-    if (used.length > 0)
-      throw new CliError(`the dump uses ${formatObjects(context, used)}, whose ${problem}. ${remedy}`);
+    const describe = (text: string, found: readonly DumpObject[]): string[] =>
+      found.length === 0 ? [] : [`${text}: ${formatObjects(context, found)}.`];
     return [
-      `The ${problem}. ${remedy}. Until then, these objects fail: ${formatObjects(context, inDatabase)}.`,
+      ...describe(
+        `The dump uses objects whose ${problem}. ${remedy}, and import again. Otherwise, these objects will run with the privileges of ${context.server.account}`,
+        inDatabase.filter((one) => reassigned.has(one)),
+      ),
+      ...describe(
+        `The ${problem}. ${remedy}. Until then, these objects fail`,
+        inDatabase.filter((one) => !reassigned.has(one) && lacksPrivilege(context, one)),
+      ),
     ];
   });
 }

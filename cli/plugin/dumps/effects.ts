@@ -1,17 +1,17 @@
 /** Collects what a dump would do to a server. Memory use grows with its objects, but not with its rows. Pure. */
 import { isReservedDatabase } from "../../../api/kinds/reservedNames";
-import { unquoteSqlName } from "../../../api/mysql/sqlTokens";
 import { decodeSqlBytes } from "../../../lib/sqlDump/charsets";
 import { listDefinerClauses, readAccount } from "../../../lib/sqlDump/conversions";
+import {
+  listOptionValues,
+  readDatabaseDefaults,
+  type DatabaseDefaults,
+} from "../../../lib/sqlDump/databaseDefaults";
 import { StatementEditor } from "../../../lib/sqlDump/editor";
 import { SessionVariable } from "../../../lib/sqlDump/sessionVariable";
-import {
-  decodeSqlName,
-  isRowStatement,
-  listStatementItems,
-  type SqlStatement,
-} from "../../../lib/sqlDump/statements";
+import { isRowStatement, listStatementItems, type SqlStatement } from "../../../lib/sqlDump/statements";
 import { parseAnnotation } from "./annotations";
+import { ObjectUse } from "./objectUse";
 import { findDatabaseReferences, findQualifiersInStrings } from "./references";
 
 export interface DumpName {
@@ -23,6 +23,7 @@ export interface DumpName {
 export interface DumpTable extends DumpName {
   /** The dump drops the table, or deletes or replaces its rows. */
   isReplaced?: boolean;
+  hasForeignKey?: boolean;
   definition?: string;
   /** The line of a CREATE TABLE statement that fails if the table exists. */
   conflictLine?: number;
@@ -33,17 +34,13 @@ export interface DumpObject extends DumpName {
   readonly kind: string;
   readonly definer: string | undefined;
   readonly runsAsInvoker: boolean;
-  /** A later statement of the dump needs the definer's privileges. */
-  isUsed?: boolean;
-}
-
-export interface DatabaseDefaults {
-  readonly charset?: string;
-  readonly collation?: string;
+  readonly line: number;
 }
 
 export interface DumpDatabase {
   defaults?: DatabaseDefaults;
+  /** A statement other than DROP uses the database. */
+  isNeeded?: boolean;
   isCreated?: boolean;
   isAltered?: boolean;
   dropLine?: number;
@@ -70,19 +67,10 @@ export const toNameKey = (...parts: readonly unknown[]): string => JSON.stringif
 export const setsDefiner = ({ verb, target }: SqlStatement): boolean =>
   /^(CREATE (PROCEDURE|FUNCTION|TRIGGER)|(CREATE|ALTER) (VIEW|EVENT))$/.test(`${verb} ${target?.kind}`);
 
-function listOptionValues(editor: StatementEditor, option: RegExp): string[] {
-  return editor.find(option).flatMap((at) => {
-    const token = editor.tokens[editor.findOptionValue(at)];
-    const value = token ? decodeSqlBytes(unquoteSqlName(token)).toLowerCase() : "default";
-    return value === "default" ? [] : [value.replace(/^utf8(?=_|$)/, "utf8mb3")];
-  });
-}
-
-/** Reads the options of CREATE DATABASE. */
-const readDatabaseDefaults = (editor: StatementEditor): DatabaseDefaults => ({
-  charset: listOptionValues(editor, /^(SET|CHARSET)$/).at(-1),
-  collation: listOptionValues(editor, /^COLLATE$/).at(-1),
-});
+/** These statements can open a view or run a stored program. */
+const USING_VERBS = /^(SELECT|INSERT|REPLACE|UPDATE|DELETE|WITH|CALL|DO|SET)$/;
+/** These statements may rely on cascades, which MySQL performs only while it checks foreign keys. */
+const CASCADING_VERBS = /^(UPDATE|DELETE|WITH|CALL|EXECUTE)$/;
 
 export class DumpEffects {
   /** The database that the dump's header names. */
@@ -93,6 +81,8 @@ export class DumpEffects {
   grantLine: number | undefined;
   /** The line of the first statement that is too long to inspect, other than a list of rows. */
   uncheckedLine: number | undefined;
+  /** The line of the first statement that may rely on a cascade, while the dump has not set foreign_key_checks. */
+  cascadeLine: number | undefined;
   /** The database of the last USE. */
   currentDatabase: string | undefined;
   /** A procedure or prepared statement has run, and may have created or dropped anything. */
@@ -105,6 +95,7 @@ export class DumpEffects {
   readonly databases = new Map<string | undefined, DumpDatabase>();
   readonly tables = new Map<string, DumpTable>();
   readonly objects = new Map<string, DumpObject>();
+  readonly objectUse = new ObjectUse<DumpObject>();
   readonly references = new Map<string, DumpReference>();
   readonly createdAccounts = new Set<string>();
   /** The collations in table definitions, each with the line of its first use. */
@@ -112,9 +103,9 @@ export class DumpEffects {
   /** The server options that an export has recorded. */
   readonly options = new Map<string, string>();
   private recordedDefiner: string | undefined;
-  private readonly triggersByTable = new Map<string, DumpObject[]>();
   /** The tables that a statement may have dropped or renamed, in lower case. */
   private readonly freedNames = new Set<string>();
+  private readonly foreignKeyChecks = new SessionVariable("foreign_key_checks");
   private readonly timeZone = new SessionVariable("time_zone");
 
   addComment(text: string): void {
@@ -140,17 +131,25 @@ export class DumpEffects {
   addStatement(statement: SqlStatement): void {
     const { target, line, text, isComplete } = statement;
     const db = target?.db ?? this.currentDatabase;
-    if (target) this.addTargetDatabase(db, line);
+    if (target) this.addTargetDatabase(db, statement);
     if (!isComplete && !/^(INSERT|REPLACE)\b[^]{0,65536}?\bVALUES\b/i.test(text)) this.uncheckedLine ??= line;
     const object = isRowStatement(statement)
       ? void this.addRows(statement, db)
       : this.addOther(statement, db);
+    this.addExecution(statement);
     for (const { database } of findDatabaseReferences(statement))
       this.addReference({ database, object, line, isInString: false });
     this.recordedDefiner = undefined;
   }
 
-  private addTargetDatabase(db: string | undefined, line: number): void {
+  private addExecution(statement: SqlStatement): void {
+    const { verb, line } = statement;
+    if (USING_VERBS.test(verb)) this.objectUse.run(statement, this.currentDatabase);
+    if (CASCADING_VERBS.test(verb) && this.foreignKeyChecks.value === undefined) this.cascadeLine ??= line;
+  }
+
+  private addTargetDatabase(db: string | undefined, { verb, line }: SqlStatement): void {
+    if (verb !== "DROP") this.getDatabase(db).isNeeded = true;
     if (db === undefined) this.unqualifiedLine ??= line;
     else if (isReservedDatabase(db))
       this.addReference({ database: db, object: undefined, line, isInString: false });
@@ -167,9 +166,6 @@ export class DumpEffects {
     if (target === undefined) return;
     this.rowTimeZone ??= this.timeZone.value;
     if (verb === "DELETE" || verb === "REPLACE") this.getTable(db, target.name).isReplaced = true;
-    if (this.triggersByTable.size === 0) return;
-    for (const trigger of this.triggersByTable.get(toNameKey(db, target.name, verb)) ?? [])
-      trigger.isUsed = true;
   }
 
   private addOther(statement: SqlStatement, db: string | undefined): DumpObject | undefined {
@@ -189,7 +185,8 @@ export class DumpEffects {
 
   private addServerStatement({ verb, line }: SqlStatement, editor: StatementEditor): void {
     this.hasRunDynamicSql ||= verb === "CALL" || verb === "EXECUTE";
-    if (verb === "SET") this.timeZone.follow(editor.tokens);
+    if (verb === "SET")
+      for (const variable of [this.timeZone, this.foreignKeyChecks]) variable.follow(editor.tokens);
     if (verb === "GRANT") this.grantLine ??= line;
     if (verb !== "CREATE" || !/^(USER|ROLE)$/.test(editor.word(1))) return;
     for (const at of [editor.word(2) === "IF" ? 4 : 1, ...editor.find(/^,$/)])
@@ -207,13 +204,12 @@ export class DumpEffects {
     if (database.dropLine === undefined && editor.word(2) !== "IF") database.conflictLine ??= line;
   }
 
-  private addTable(
-    { text, charset, line }: SqlStatement,
-    editor: StatementEditor,
-    { db, name }: DumpName,
-  ): void {
+  private addTable(statement: SqlStatement, editor: StatementEditor, { db, name }: DumpName): void {
+    const { text, charset, line } = statement;
+    if (editor.words.includes("SELECT")) this.objectUse.run(statement, this.currentDatabase);
     if (editor.word(1) !== "TABLE") return;
     const table = this.getTable(db, name);
+    table.hasForeignKey = editor.words.includes("REFERENCES");
     table.definition = decodeSqlBytes(text, charset);
     if (editor.word(2) !== "IF" && !this.hasRunDynamicSql && !this.freedNames.has(name.toLowerCase()))
       table.conflictLine ??= line;
@@ -226,40 +222,28 @@ export class DumpEffects {
     const targets = listStatementItems(decodeSqlBytes(text, charset)).flatMap((item) => item.targets);
     for (const { kind, db = this.currentDatabase, name } of targets) {
       this.freedNames.add(name.toLowerCase());
+      if (editor.words.includes("REFERENCES")) this.getTable(db, name).hasForeignKey = true;
       if (isEmptied) this.getTable(db, name).isReplaced = true;
       if (verb === "DROP") this.objects.delete(toNameKey(kind, db, name));
     }
   }
 
-  private addObject(
-    { target, charset }: SqlStatement,
-    editor: StatementEditor,
-    db: string | undefined,
-  ): DumpObject {
-    const { kind = "", name = "", table } = target ?? {};
+  private addObject(statement: SqlStatement, editor: StatementEditor, db: string | undefined): DumpObject {
+    const { kind = "", name = "" } = statement.target ?? {};
     const kindAt = editor.words.indexOf(kind);
     const clause = listDefinerClauses(editor).find(({ firstToken }) => firstToken < kindAt);
     const definer = clause && (clause.account ?? this.recordedDefiner);
-    const object = { kind, db, name, definer, runsAsInvoker: hasInvokerSecurity(editor, kind) };
-    if (kind === "VIEW") this.markUsedByView(editor, db, charset);
-    if (table !== undefined) {
-      const key = toNameKey(db, table, editor.word(editor.words.indexOf("ON") - 1));
-      this.triggersByTable.set(key, [...(this.triggersByTable.get(key) ?? []), object]);
-    }
+    const object = {
+      kind,
+      db,
+      name,
+      definer,
+      line: statement.line,
+      runsAsInvoker: hasInvokerSecurity(editor, kind),
+    };
+    this.objectUse.define(object, statement, editor, db);
     this.objects.set(toNameKey(kind, db, name), object);
     return object;
-  }
-
-  /** MySQL opens the views and functions of a new view with their definers' privileges. */
-  private markUsedByView(editor: StatementEditor, db: string | undefined, charset: string): void {
-    editor.tokens.forEach((token, at) => {
-      const isCall = editor.word(at + 1) === "(";
-      if (!isCall && editor.word(at + 1) !== "." && !/^(FROM|JOIN|\()$/.test(editor.word(at - 1))) return;
-      const used = this.objects.get(
-        toNameKey(isCall ? "FUNCTION" : "VIEW", db, decodeSqlName(token, charset)),
-      );
-      if (used) used.isUsed = true;
-    });
   }
 
   private getDatabase(db: string | undefined): DumpDatabase {

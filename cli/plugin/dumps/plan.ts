@@ -61,6 +61,7 @@ export function planImport(context: ImportContext): ImportPlan {
       ...describeReferences(context, outside),
       ...collations.flatMap((one) => one.warning ?? []),
       ...describeSettings(context),
+      ...describeCascades(context),
       ...describeStatements(
         context,
         tables.filter((table) => !replaced.has(names.toKey(table))),
@@ -78,7 +79,10 @@ function assertDatabases({ effects, names, server }: ImportContext): void {
     ([, one]) => one.isCreated === true || one.dropLine !== undefined,
   );
   const byName = new Map(managed.map(([db, one]) => [names.resolve(db), one]));
-  for (const db of names.databases.filter((one) => !names.isDestination(one))) {
+  const needed = new Set(
+    [...effects.databases].flatMap(([db, one]) => (one.isNeeded ? [names.resolve(db)] : [])),
+  );
+  for (const db of names.databases.filter((one) => needed.has(one) && !names.isDestination(one))) {
     const line = byName.get(db)?.conflictLine;
     if (server.databases.has(db) && line !== undefined)
       throw new CliError(
@@ -130,6 +134,18 @@ function describeReferences({ names }: ImportContext, references: readonly DumpR
       : `The database ${database} is not part of this import, but the dump may read or change it`;
     return `${problem} through: ${[...users].join(", ")}.`;
   });
+}
+
+/** The checks stay off, because a script that deletes and reloads a parent's rows would lose their children. */
+function describeCascades({ effects, names, childTables }: ImportContext): string[] {
+  const children = new Set([
+    ...childTables.map(({ db, name }) => `${db}.${name}`),
+    ...[...effects.tables.values()].filter((one) => one.hasForeignKey).map((one) => names.format(one)),
+  ]);
+  if (effects.cascadeLine === undefined || children.size === 0) return [];
+  return [
+    `Foreign keys are not checked, so updates and deletions from line ${effects.cascadeLine} on do not cascade. To check them, put SET foreign_key_checks=1 before that line. Otherwise, these tables may keep rows without a parent: ${[...children].join(", ")}.`,
+  ];
 }
 
 function describeStatements({ effects, names }: ImportContext, keptTables: readonly TableName[]): string[] {

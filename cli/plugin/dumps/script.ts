@@ -4,22 +4,20 @@ import { splitAccountName } from "../../../api/mysql/accountName";
 import { encodeSqlBytes } from "../../../lib/sqlDump/charsets";
 import { listDefinerClauses, replaceDefiner } from "../../../lib/sqlDump/conversions";
 import { StatementEditor } from "../../../lib/sqlDump/editor";
-import { SessionVariable } from "../../../lib/sqlDump/sessionVariable";
 import {
   createsStoredProgram,
   formatSqlPiece,
   isRowStatement,
   keepOnlyNewlines,
-  tokeniseStatement,
   type SqlPiece,
   type SqlStatement,
 } from "../../../lib/sqlDump/statements";
 import type { DumpAnnotation } from "../../../lib/sqlDump/exportComments";
 import { parseAnnotation } from "./annotations";
 import { splitCompoundStatement } from "./compound";
-import { keepsDefiner } from "./definers";
+import { keepsDefiner, listReassignedObjects } from "./definers";
 import type { ImportContext } from "./destination";
-import { setsDefiner } from "./effects";
+import { setsDefiner, toNameKey } from "./effects";
 import { renameReferences } from "./references";
 
 /** The client prints this, followed by a line number, once it has run everything before that line. */
@@ -46,21 +44,21 @@ const BEFORE_PROGRAM =
   "SET @porpoise_mode=@@sql_mode, sql_mode=IF(@@sql_mode=@porpoise_import_mode, @porpoise_server_mode, @@sql_mode) ";
 const AFTER_PROGRAM = "SET sql_mode=@porpoise_mode ";
 
-/** These statements rely on cascades, which MySQL performs only while it checks foreign keys. */
-const CASCADING_VERBS = /^(UPDATE|DELETE|WITH|CALL|EXECUTE)$/;
-const LOADING_VERBS = /^(INSERT|REPLACE|CREATE|ALTER|DROP|TRUNCATE|RENAME)$/;
-
 export class ImportScript {
   /** The size of the statements so far, as DumpSurvey counts it. */
   bytes = 0;
   private lastMarkerBytes = 0;
   /** The annotations since the last statement. */
   private annotation: DumpAnnotation = {};
-  private readonly dumpChecks = new SessionVariable("foreign_key_checks");
-  /** The session's foreign_key_checks, unless the dump was the last to set it. */
-  private checksForeignKeys: boolean | undefined = false;
+  private readonly reassignedObjects: ReadonlySet<string>;
 
-  constructor(private readonly context: ImportContext) {}
+  constructor(private readonly context: ImportContext) {
+    this.reassignedObjects = new Set(
+      listReassignedObjects(context).map(({ line, kind, name, definer }) =>
+        toNameKey(line, kind, name, definer),
+      ),
+    );
+  }
 
   format(piece: SqlPiece): string {
     if (piece.kind === "end")
@@ -75,7 +73,7 @@ export class ImportScript {
     const parts = splitCompoundStatement(statement);
     const isProgram = isComplete && parts.some(createsStoredProgram);
     const before = [this.switchCollation(), isProgram ? BEFORE_PROGRAM : this.markLine(statement)];
-    const text = parts.map((part) => this.switchForeignKeyChecks(part) + this.convert(part)).join(";");
+    const text = parts.map((part) => this.convert(part)).join(";");
     this.annotation = {};
     const prefix = before.map((sql) => (sql === undefined ? "" : sql + delimiter)).join("");
     return prefix + formatSqlPiece({ ...statement, text }) + (isProgram ? AFTER_PROGRAM + delimiter : "");
@@ -95,21 +93,6 @@ export class ImportScript {
     return database === undefined && this.context.server.collations.has(collation)
       ? `ALTER DATABASE COLLATE ${quoteIdentifier(collation)} `
       : undefined;
-  }
-
-  private switchForeignKeyChecks(statement: SqlStatement): string {
-    const { verb } = statement;
-    if (verb === "SET" && this.dumpChecks.follow(tokeniseStatement(statement)))
-      this.checksForeignKeys = undefined;
-    const cascades = CASCADING_VERBS.test(verb);
-    if (
-      this.dumpChecks.value !== undefined ||
-      cascades === this.checksForeignKeys ||
-      !(cascades || LOADING_VERBS.test(verb))
-    )
-      return "";
-    this.checksForeignKeys = cascades;
-    return `SET foreign_key_checks=${Number(cascades)}; `;
   }
 
   private convert(statement: SqlStatement): string {
@@ -137,12 +120,15 @@ export class ImportScript {
   private convertDefinition(statement: SqlStatement): string {
     const editor = new StatementEditor(statement);
     const recorded = this.annotation.definer;
+    const { line, target } = statement;
+    const keeps = (definer: string | undefined): definer is string =>
+      keepsDefiner(this.context, definer) &&
+      !this.reassignedObjects.has(toNameKey(line, target?.kind, target?.name, definer));
     for (const [at, clause] of listDefinerClauses(editor).entries()) {
-      if (at === 0 && clause.account === undefined && keepsDefiner(this.context, recorded)) {
+      if (at === 0 && clause.account === undefined && keeps(recorded)) {
         const { user, host } = splitAccountName(recorded);
         replaceDefiner(editor, clause, encodeSqlBytes(`${quoteIdentifier(user)}@${quoteIdentifier(host)}`));
-      } else if (clause.account !== undefined && !keepsDefiner(this.context, clause.account))
-        replaceDefiner(editor, clause);
+      } else if (clause.account !== undefined && !keeps(clause.account)) replaceDefiner(editor, clause);
     }
     // In a stored program, CRLF is a line ending. Elsewhere it may be part of a value.
     return createsStoredProgram(statement) ? editor.toString().replaceAll("\r\n", "\n") : editor.toString();

@@ -70,12 +70,34 @@ export async function readServerFacts(session: QueryClient): Promise<ServerFacts
 
 export interface DestinationFacts {
   readonly tables: readonly TableName[];
-  /** For each database, the accounts that have no privilege on it and no role that could give one. */
-  readonly unprivilegedAccounts: ReadonlyMap<string, ReadonlySet<string>>;
+  /** The tables with a foreign key that refers to one of the databases. */
+  readonly childTables: readonly TableName[];
+  /** For each database, who may have a privilege on it or on one of its objects, such as "EXECUTE joe@%". */
+  readonly privileges: ReadonlyMap<string, ReadonlySet<string>>;
 }
 
-const buildUnprivilegedQuery = (db: string): string =>
-  `SELECT CONCAT(user, '@', host) a FROM mysql.user WHERE select_priv = 'N' AND @@mandatory_roles = '' AND user NOT IN (SELECT user FROM mysql.db WHERE ${db} LIKE db UNION SELECT user FROM mysql.tables_priv WHERE db = ${db} UNION SELECT user FROM mysql.procs_priv WHERE db = ${db} UNION SELECT to_user FROM mysql.role_edges)`;
+/** The privilege without which a definer's objects of each kind do not run. */
+export const PRIVILEGE_BY_KIND: Readonly<Record<string, string>> = {
+  VIEW: "SELECT",
+  FUNCTION: "EXECUTE",
+  PROCEDURE: "EXECUTE",
+  TRIGGER: "TRIGGER",
+  EVENT: "EVENT",
+};
+
+function buildPrivilegesQuery(db: string): string {
+  const direct = [...new Set(Object.values(PRIVILEGE_BY_KIND))].map((name) => {
+    const grants = [
+      `db WHERE (${db} LIKE db OR ${db} = db) AND ${name}_priv = 'Y'`,
+      `tables_priv WHERE db = ${db} AND (FIND_IN_SET('${name}', table_priv) OR FIND_IN_SET('${name}', column_priv))`,
+      `procs_priv WHERE db = ${db} AND FIND_IN_SET('${name}', proc_priv)`,
+    ].map((rows) => `SELECT user FROM mysql.${rows}`);
+    return `SELECT '${name}' priv, user, host FROM mysql.user WHERE ${name}_priv = 'Y' OR @@mandatory_roles <> '' OR user IN (${grants.join(" UNION ")})`;
+  });
+  const throughRoles =
+    "SELECT priv, to_user, to_host FROM held JOIN mysql.role_edges ON from_user = user AND from_host = host";
+  return `WITH RECURSIVE held AS (${[...direct, throughRoles].join(" UNION ")}) SELECT priv a, CONCAT(user, '@', host) b FROM held`;
+}
 
 export async function readDestinationFacts(
   session: QueryClient,
@@ -86,12 +108,20 @@ export async function readDestinationFacts(
     session,
     `SELECT table_schema a, table_name b FROM information_schema.tables WHERE table_type = 'BASE TABLE' AND table_schema IN (${quoteStringList(databases)}) ORDER BY 1, 2`,
   );
-  const unprivilegedAccounts = new Map<string, Set<string>>();
+  const children = await queryPairs(
+    session,
+    `SELECT constraint_schema a, table_name b FROM information_schema.referential_constraints WHERE unique_constraint_schema IN (${quoteStringList(databases)}) ORDER BY 1, 2`,
+  );
+  const privileges = new Map<string, Set<string>>();
   for (const db of server.accounts ? databases : []) {
-    const rows = await queryPairs(session, buildUnprivilegedQuery(quoteString(db)));
-    unprivilegedAccounts.set(db, new Set(rows.map(([account]) => account)));
+    const rows = await queryPairs(session, buildPrivilegesQuery(quoteString(db)));
+    privileges.set(db, new Set(rows.map((row) => row.join(" "))));
   }
-  return { tables: tables.map(([db, name]) => ({ db, name })), unprivilegedAccounts };
+  return {
+    tables: tables.map(([db, name]) => ({ db, name })),
+    childTables: children.map(([db, name]) => ({ db, name })),
+    privileges,
+  };
 }
 
 const TABLES_PER_QUERY = 100;

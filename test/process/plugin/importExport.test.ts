@@ -32,7 +32,7 @@ beforeEach(async () => {
   const drops = ["app", "live", "copy", "shop"].map((name) => `DROP DATABASE IF EXISTS ${name};`).join("");
   await sql(
     "system",
-    `${drops} CREATE DATABASE app; DROP USER IF EXISTS joe; SET GLOBAL time_zone=DEFAULT, GLOBAL lc_time_names=DEFAULT`,
+    `${drops} CREATE DATABASE app; DROP USER IF EXISTS joe, team; SET GLOBAL time_zone=DEFAULT, GLOBAL lc_time_names=DEFAULT`,
   );
 });
 afterAll(async () => {
@@ -139,14 +139,41 @@ describe("definers", () => {
     );
     const options = { database: "copy" };
     const warning = await load("root", await dump("root", "live"), { ...options, isDryRun: true });
-    expect(warning).toMatch(/joe@% has no privileges .* fail: view copy\.a\.$/);
+    expect(warning).toMatch(/joe@% lacks privileges .* fail: view copy\.a\.$/);
     await sql("root", "CREATE DEFINER=joe VIEW live.b AS SELECT i FROM live.a");
     const exported = await dump("root", "live");
-    await expect(load("root", exported, options)).rejects.toThrow(/uses view copy\.a.*Nothing was loaded/);
-    expect(await sql("root", `SHOW DATABASES LIKE 'copy'; ${/GRANT ALL .*'%'/.exec(warning)?.[0]}`)).toBe("");
+    expect(await load("root", exported, options)).toMatch(
+      /root@localhost: view copy\.a\.\n.* fail: view copy\.b\.$/,
+    );
+    await sql("root", /GRANT ALL .*'%'/.exec(warning)?.[0] ?? "");
     expect(await load("root", exported, options)).toBe("");
     expect(await sql("root", "SELECT COUNT(*) FROM copy.b")).toBe("0");
     expect(await load("app", exported)).toMatch(/privileges of app@%.*joe@%: view app\.a, view app\.b\./);
+  });
+
+  const USED = "function app.f, procedure app.p, trigger app.g";
+  test.each([
+    ["DO 0", "SELECT 1", ""],
+    ["DO 0", "CALL p()", USED],
+    ["DO 0", "INSERT INTO t VALUES (1)", "function app.f, trigger app.g"],
+    ["DO 0", "CREATE TABLE u SELECT * FROM v; GRANT ALL ON app.* TO joe", "function app.f, view app.v"],
+    ["DO 0", "GRANT ALL ON app.* TO joe; CALL p()", ""],
+    ["GRANT SELECT ON *.* TO joe", "SELECT * FROM t; DO app.f()", "function app.f"],
+    ["GRANT ALL ON live.* TO team", "CALL p", USED],
+    ["GRANT ALL ON app.* TO team", "CALL p()", ""],
+  ])("after %j, a script that ends in %j loads, and root takes only %j", async (grant, use, taken) => {
+    await sql("root", `CREATE ROLE team; CREATE USER joe DEFAULT ROLE team; ${grant}`);
+    const warnings = await load(
+      "root",
+      `CREATE TABLE t (i INT); CREATE DEFINER=joe FUNCTION f() RETURNS INT DETERMINISTIC RETURN 1;
+       CREATE DEFINER=joe PROCEDURE p() INSERT INTO t VALUES (0); CREATE DEFINER=joe PROCEDURE unused() DO 1;
+       CREATE DEFINER=joe TRIGGER g BEFORE INSERT ON t FOR EACH ROW DO f();
+       ${use.includes("FROM v") ? "CREATE DEFINER=joe VIEW v AS SELECT f() i;" : ""}
+       ${use.replaceAll("; ", ";\n")}`,
+      { database: "app" },
+    );
+    expect(/root@localhost: (.*)\./.exec(warnings)?.[1] ?? "").toBe(taken);
+    expect((await sql("root", DEFINERS)).match(/root@/g)?.length).toBe(taken.match(/app\./g)?.length);
   });
 });
 
@@ -253,16 +280,25 @@ describe("existing rows", () => {
 });
 
 test.each([
-  ["", "2"],
-  ["SET foreign_key_checks=0;", "1 2"],
-  ["SET @old=@@foreign_key_checks, foreign_key_checks=0; SET foreign_key_checks=@old;", "2"],
-])("a script's DELETE cascades as in the mysql client after %j", async (setting, children) => {
-  await load(
-    "app",
-    `CREATE TABLE c (p INT, FOREIGN KEY (p) REFERENCES p (id) ON DELETE CASCADE); INSERT c VALUES (1);
-     CREATE TABLE p (id INT PRIMARY KEY); INSERT p VALUES (1); ${setting} DELETE FROM p; INSERT c VALUES (2);`,
-  );
-  expect(await sql("app", "SELECT p FROM c")).toBe(children);
+  ["", "1", true],
+  ["SET foreign_key_checks=0;", "1", false],
+  ["SET foreign_key_checks=1;", "", false],
+  ["SET @old=@@foreign_key_checks, foreign_key_checks=0; SET foreign_key_checks=@old;", "1", true],
+])(
+  "a script's DELETE follows the setting %j, or its child tables are named",
+  async (setting, children, isNamed) => {
+    const create = `CREATE TABLE c (p INT, FOREIGN KEY (p) REFERENCES p (id) ON DELETE CASCADE); INSERT c VALUES (1);
+    CREATE TABLE p (id INT PRIMARY KEY); INSERT p VALUES (1);`;
+    const reload = `${setting} DELETE FROM p; INSERT p VALUES (1);`;
+    for (const script of [create + reload, reload]) {
+      expect(await load("app", script)).toMatch(isNamed ? /do not cascade.*: app\.c\.$/ : /^$/);
+      expect(await sql("app", "SELECT p FROM c")).toBe(children);
+    }
+  },
+);
+
+test("a script may drop a table of a database that does not exist", async () => {
+  expect(await load("root", "DROP TABLE IF EXISTS live.t; CREATE TABLE app.t (i INT)")).toBe("");
 });
 
 test.each([
