@@ -61,7 +61,8 @@ export async function dumpAccounts(
     const statement = String(Object.values(create ?? {})[0]);
     createStatements.push(statement.replace(/^CREATE USER /, "CREATE USER IF NOT EXISTS "));
     const grants = await query(`SHOW GRANTS FOR ${accountName}`);
-    granted.push(...grants.map((row) => String(Object.values(row)[0])));
+    for (const grant of grants.map((row) => String(Object.values(row)[0])))
+      if (account["kind"] !== "root" || !LOCAL_DEFINER_GRANT.test(grant)) granted.push(grant);
   }
   const administrators = accounts.filter(({ kind }) => kind === "root").map(({ user }) => String(user));
   const text = (statements: readonly string[]): string => [HEAD, ...statements, ""].join(";\n");
@@ -80,6 +81,11 @@ export async function dumpAccounts(
 }
 
 const HEAD = "SET NAMES utf8mb4";
+
+/** Each primary grants this to root (ADR 0109). Root cannot grant it, and so could not load a dump that had it. */
+const LOCAL_DEFINER_GRANT = new RegExp(
+  `^GRANT (?:(?:${[DEFINER_PRIVILEGES.before, ...DEFINER_PRIVILEGES.now].join("|")}),?)+ ON \\*\\.\\* TO .*@\`localhost\`$`,
+);
 
 /** Matches a global grant up to the definer privilege of MySQL 8.0. */
 const LEGACY_DEFINER_GRANT = new RegExp(

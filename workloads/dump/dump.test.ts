@@ -109,6 +109,25 @@ describe("account dump", () => {
     expect(getObjectGrantDatabase(grant)).toBe(database),
   );
 
+  test.each([
+    ["root", "SET_ANY_DEFINER", false],
+    ["root", "SET_USER_ID", false],
+    ["root", "ALLOW_NONEXISTENT_DEFINER,SET_ANY_DEFINER", false],
+    [null, "SET_ANY_DEFINER", true],
+  ])(
+    "omits only the definer privilege that agents grant: kind %s, %s",
+    async (kind, privileges, isDumped) => {
+      const query = async (statement: string) => {
+        if (statement.includes("porpoise.account")) return [{ user: "admin", host: "localhost", kind }];
+        return statement.startsWith("SHOW GRANTS")
+          ? [{ a: `GRANT ${privileges} ON *.* TO \`admin\`@\`localhost\`` }]
+          : [];
+      };
+      const { accountsSql } = await dumpAccounts(query, { databases: [], mustLoadGrantTables: false });
+      expect(accountsSql.includes(privileges)).toBe(isDumped);
+    },
+  );
+
   test("includes users and administrators with their grants on dumped databases, but no system accounts", async () => {
     const named = (name: string, kind: string | null = null) => ({ user: name, host: "%", kind });
     const responses: Readonly<Record<string, readonly object[]>> = {
