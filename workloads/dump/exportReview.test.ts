@@ -25,3 +25,32 @@ test("sqlFrom names the definers, collation and generated values of an export th
     "app.sales (`day`).",
   ]);
 });
+
+test.each([
+  [
+    "CREATE DATABASE /*!32312 IF NOT EXISTS*/ `app` /*!40100 DEFAULT CHARACTER SET latin1 */;",
+    ["app (was latin1)."],
+  ],
+  ["CREATE SCHEMA IF NOT EXISTS app CHARSET utf8 COLLATE utf8_bin;\nUSE app;\n", ["app (was utf8mb3_bin)."]],
+  ["CREATE DATABASE IF NOT EXISTS app;", []],
+  ["CREATE DATABASE IF NOT EXISTS app CHARSET latin1; ALTER DATABASE CHARSET ascii;", []],
+])("sqlFrom compares the database's defaults with those in %j", async (sql, names) => {
+  const review = new ExportReview("app@%");
+  review.startFile("app");
+  await review.addFileStart(Buffer.from(`${sql} DO '${"x".repeat(4_096)}`));
+  await review.endFile(async () => [{ 1: 1 }]);
+  expect(review.listWarnings().map((warning) => warning.replace(/.*: /, ""))).toEqual(names);
+});
+
+test("sqlFrom names the programs that were created under an earlier collation", async () => {
+  const program = (name: string, collation: string): string =>
+    `${formatAnnotation({ collation })}${formatAnnotation({ definer: "app@%" })}CREATE PROCEDURE ${name}() DO 1;\n`;
+  const file =
+    formatAnnotation({ database: "shop", collation: "utf8mb4_bin" }) +
+    program("older", "latin1_bin") +
+    program("newer", "utf8mb4_bin");
+  const review = new ExportReview("app@%");
+  review.startFile("app");
+  await buffer(applyImportFilter(Readable.from([Buffer.from(file)]), {}, (piece) => review.add(piece)));
+  expect(review.listWarnings()).toEqual([expect.stringMatching(/: app\.older\.$/)]);
+});

@@ -184,6 +184,7 @@ async function loadFile(
     throw prefixWithFileName(file, error);
   });
   const filter = selectSqlFromFilter(firstBytes);
+  if (!filter) await review.addFileStart(firstBytes);
   try {
     await loadSqlStream(
       server,
