@@ -42,6 +42,12 @@ const CASES: Readonly<
     "INSERT INTO @ VALUES (3, 200)",
     OTHER_COLUMNS,
   ],
+  copied_columns: [
+    "ALTER TABLE @ DROP doc, RENAME TO template",
+    "ALTER TABLE template DROP price",
+    "CREATE TABLE @ LIKE template; INSERT INTO @ VALUES (3, 200)",
+    OTHER_COLUMNS,
+  ],
   idle_after_drop: ["", "ALTER TABLE @ DROP price", ""],
   added_index: ["", "ALTER TABLE @ ADD INDEX (price, stock)", SAME],
   truncated: ["", "TRUNCATE @", "INSERT INTO @ (id) VALUES (3)"],

@@ -56,6 +56,8 @@ test.each([
   ["ALTER TABLE t DROP PARTITION p0, p1", "alter"],
   ["ALTER TABLE t DROP a, RENAME TO u", "redefine rename"],
   ["ALTER TABLE t EXCHANGE PARTITION p0 WITH TABLE u", "write write"],
+  ["CREATE TABLE u (a INT CHECK (a LIKE 1))", "redefine"],
+  ["CREATE TABLE IF NOT EXISTS a.u (LIKE `a`.t)", "copy"],
   ["DROP INDEX i ON t", "alter"],
   ["DROP TABLE t, u", "drop drop"],
   ["DROP SCHEMA a", "dropDatabase"],

@@ -131,11 +131,17 @@ export class SkipConflictDetector {
     this.schemaVersion += 1;
     if (effect.kind === "dropDatabase") return this.dropDatabase(this.foldCase(effect.database));
     if (effect.kind === "rename") return this.rename(effect.table, effect.to, gtid);
+    if (effect.kind === "copy") this.copyColumns(effect.source, effect.table);
     const tracked = this.find(effect.table);
     if (!tracked) return;
     tracked.isKeyStale = true;
     if (effect.kind === "drop") this.empty(tracked);
     if (effect.kind === "truncate") this.empty(tracked).redefinedBy = tracked.redefinedBy;
+  }
+
+  private copyColumns(source: TableName, copy: TableName): void {
+    const redefinedBy = this.find(source)?.redefinedBy;
+    if (redefinedBy !== undefined) this.track(copy, redefinedBy).redefinedBy ??= redefinedBy;
   }
 
   private dropDatabase(database: string): void {

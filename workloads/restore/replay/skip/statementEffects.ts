@@ -1,5 +1,5 @@
 /** Determines what a logged statement does to the rows and columns of tables. Pure. */
-import { SqlTokenCursor } from "../../../../api/mysql/sqlTokens";
+import { SqlTokenCursor, unquoteSqlName } from "../../../../api/mysql/sqlTokens";
 import { classifyStatement, type StatementTarget } from "../../../../api/mysql/statementTargets";
 import type { TableName } from "../../../../api/mysql/tableName";
 
@@ -10,11 +10,13 @@ export type StatementEffect =
    */
   | { readonly kind: "write" | "redefine" | "alter" | "truncate" | "drop"; readonly table: TableName }
   | { readonly kind: "rename"; readonly table: TableName; readonly to: TableName }
+  /** CREATE TABLE … LIKE gives the new table the columns of `source`. */
+  | { readonly kind: "copy"; readonly table: TableName; readonly source: TableName }
   | { readonly kind: "dropDatabase"; readonly database: string }
   /** The statement may write to any table. */
   | { readonly kind: "unknown" };
 
-const EFFECTS_BY_VERB = { CREATE: "redefine", DROP: "drop", TRUNCATE: "truncate" } as const;
+const EFFECTS_BY_VERB = { DROP: "drop", TRUNCATE: "truncate" } as const;
 
 export function listStatementEffects(sql: string, defaultDatabase: string): StatementEffect[] {
   const statement = classifyStatement(sql);
@@ -32,8 +34,28 @@ export function listStatementEffects(sql: string, defaultDatabase: string): Stat
     if (!isTableStatement) return [{ kind: "alter", table }];
     if (verb === "ALTER") return listAlterEffects(cursor, table, other && resolve(other));
     if (verb === "RENAME") return other ? [{ kind: "rename", table, to: resolve(other) }] : [];
+    if (verb === "CREATE") return [readCreateEffect(cursor, table, defaultDatabase)];
     return [{ kind: EFFECTS_BY_VERB[verb], table }];
   });
+}
+
+function takeTableName(cursor: SqlTokenCursor, database: string): TableName {
+  const token = cursor.take();
+  const name = token ? unquoteSqlName(token) : "";
+  return cursor.accept(".") ? takeTableName(cursor, name) : { database, name };
+}
+
+function readCreateEffect(
+  cursor: SqlTokenCursor,
+  table: TableName,
+  defaultDatabase: string,
+): StatementEffect {
+  cursor.skipAny("IF", "NOT", "EXISTS");
+  takeTableName(cursor, defaultDatabase);
+  cursor.accept("(");
+  return cursor.accept("LIKE")
+    ? { kind: "copy", table, source: takeTableName(cursor, defaultDatabase) }
+    : { kind: "redefine", table };
 }
 
 /** These are reserved words, so a column with such a name is quoted. */
@@ -41,8 +63,7 @@ const NOT_COLUMNS = "INDEX KEY PRIMARY UNIQUE FULLTEXT SPATIAL FOREIGN CONSTRAIN
 
 /** The cursor is at the table's name. */
 function listAlterEffects(cursor: SqlTokenCursor, table: TableName, other?: TableName): StatementEffect[] {
-  do cursor.take();
-  while (cursor.accept("."));
+  takeTableName(cursor, table.database);
   let kind: "alter" | "redefine" = "alter";
   for (; cursor.current; skipClause(cursor)) {
     if (other && cursor.accept("EXCHANGE"))
