@@ -1,5 +1,5 @@
 /** A member swaps its data only while no member can accept writes, and only for a complete data directory. */
-import { mkdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
 import { createTemporaryDirectory } from "../../test/kit/temporaryDirectory";
@@ -137,6 +137,12 @@ describe("restore request", () => {
     });
     expect(await handler.handle({ step: "discard", what: "former" })).toMatchObject({ status: 409 });
     expect(posted).toEqual([]);
+  });
+
+  test("keeps the restored data once its swap is ordered", async () => {
+    await handler.handle({ step: "swap", take: "prepared", clusterId: ID });
+    expect(await handler.handle({ step: "discard", what: "prepared" })).toMatchObject({ status: 409 });
+    expect(existsSync(join(volume, "restore/prepared/ibdata1"))).toBe(true);
   });
 
   test("shuts down the agent and mysqld only once when it is sent twice", async () => {

@@ -84,7 +84,12 @@ export function createInPlaceRestoreHandler(ports: InPlaceRestoreDependencies): 
       const request = parseWireMessage(IN_PLACE_RESTORE_REQUEST_SCHEMA, body);
       if (typeof request === "string") return { status: 400, reason: request };
       if (request.step === "swap") return swap(request);
-      if (request.what === INACTIVE_DATA.previous && ports.getPendingClusterId() !== undefined)
+      const pendingId = ports.getPendingClusterId();
+      // Without its restored data, an ordered swap would take the live data for data that it has already moved in.
+      if (
+        pendingId !== undefined &&
+        (request.what === INACTIVE_DATA.previous || isDataSwapPending(ports.paths, pendingId))
+      )
         return { status: 409, reason: "an uncommitted data swap still needs the data" };
       await deleteInactiveRestoreData(ports.paths, request.what);
       return { done: true };
