@@ -18,7 +18,7 @@ import {
 import { createFakeRaftTopology } from "../../test/samples/topology";
 import { silentLog } from "../runtime/log";
 import type { RaftEvent, RaftState } from "../raft/core/types";
-import { QuorumRecoveryHandler } from "./recovery";
+import { isRecoveryUncommitted, QuorumRecoveryHandler } from "./recovery";
 
 describe("recovery from quorum loss", () => {
   let directory: string;
@@ -213,4 +213,11 @@ describe("recovery from quorum loss", () => {
   ])("rejects a malformed request: %#", async (body, reason) => {
     expect(await recovery.handle(body)).toEqual({ status: 400, reason });
   });
+});
+
+test("a restarted survivor does not mistake an unreadable EndpointSlice for an uncommitted recovery", async () => {
+  const check = (read: () => Promise<undefined>) =>
+    isRecoveryUncommitted({ clusterId: "new", formerClusterIds: ["old"] }, { clusterId: "old" }, { read });
+  expect(await check(() => Promise.resolve(undefined))).toBe(true);
+  await expect(check(() => Promise.reject(new Error("timed out")))).rejects.toThrow("timed out");
 });

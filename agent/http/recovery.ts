@@ -164,15 +164,16 @@ export class QuorumRecoveryHandler {
 /**
  * Checks at startup whether a recovery was interrupted before its commit point, which is the first write of the
  * new ID to the primary's EndpointSlice. Nothing has fenced the other members then, so they may have resumed.
+ * @throws if the slice cannot be read. The member may have acknowledged writes, so the next start checks again.
  */
 export async function isRecoveryUncommitted(
   { clusterId, formerClusterIds }: Pick<MemberSummary, "clusterId" | "formerClusterIds">,
-  intent: ClusterIntent | undefined,
+  intent: Pick<ClusterIntent, "clusterId" | "stopped"> | undefined,
   slices: Pick<EndpointSliceStore, "read">,
 ): Promise<boolean> {
   if (intent === undefined || intent.stopped === true || !formerClusterIds.includes(intent.clusterId))
     return false;
-  const slice = await slices.read("primary").catch(() => undefined);
+  const slice = await slices.read("primary");
   return slice?.clusterId !== clusterId;
 }
 
