@@ -244,3 +244,13 @@ test.each([
     expect(harness.events(reason).join()).toContain(message);
   },
 );
+
+test("the next restore waits until the swap of a deleted one has been cancelled", async () => {
+  await loadDatabases();
+  harness.changeRestore("back", {}, new Date(harness.nowMs).toISOString());
+  harness.createRestore("again", { databases: ["shop"] });
+  await harness.reconcile();
+  expect(harness.describeRestore("again")).toMatch(/^Pending: Waiting for the cleanup of .* back/);
+  await finishJob({ refused: [] });
+  expect(harness.describeRestore("again")).toMatch(/^Preparing/);
+});

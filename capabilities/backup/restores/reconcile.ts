@@ -90,6 +90,13 @@ export async function reconcileRestores(
   const open = all.filter((one) => !isRestoreAwaitingCleanup(one));
   const first = open.find(isRestoreInProgress) ?? open[0];
   if (!first) return {};
+  // A deleted restore can still change the data until its cleanup has ended.
+  const deleted = open.length < all.length && (await readOpenRecords(store)).find(isRestoreAwaitingCleanup);
+  if (deleted && !isRestoreInProgress(first)) {
+    const waitsFor = `the cleanup of the deleted MySQLRestore ${deleted.metadata.name}`;
+    for (const restore of open) await recordRestoreWait(store, restore, waitsFor);
+    return {};
+  }
   const inPlaceRestore = { name: first.metadata.name, isSwapping: false, conclusion: getConclusion(first) };
   const turn = findWait({ ...context, observed: { inPlaceRestore } }, "nextRestore") ?? "";
   for (const restore of open) if (restore !== first) await recordRestoreWait(store, restore, turn);
@@ -143,7 +150,7 @@ async function startRestore(
   if ("waitsFor" in source) return recordRestoreWait(store, restore, source.waitsFor);
   if ("failure" in source) return finishRestore(store, restore, { phase: "Failed", message: source.failure });
   if (isDatabaseRestore(restore)) return startDatabaseRestore({ context, store }, restore);
-  const agentWait = describeAgentUpdateWait(context.members);
+  const agentWait = describeAgentUpdateWait(context.members.electable);
   if (agentWait !== undefined) return recordRestoreWait(store, restore, agentWait);
   const nodes = await findStoreVolumeNodes(context, source.resolvedStore);
   const chosen = chooseRestoreInstance(context.members, nodes);
@@ -363,15 +370,16 @@ async function cleanUpDeletedRestore(
   if (isDatabaseRestore(restore)) return cleanUpDeletedDatabaseRestore({ context, store }, restore);
   const { instance, swap } = restore.status ?? {};
   const pendingId = getPendingClusterId(restore, context.clusterId);
-  const outdated = listOutdatedAgents(context.members);
+  const outdated = listOutdatedAgents(context.members.electable);
+  const mayHaveSwapped = swap?.orderedTime !== undefined || swap?.failure !== undefined;
   // An earlier release has ordered this swap, and its agents can neither undo nor revoke it.
-  if (pendingId !== undefined && swap?.orderedTime !== undefined && outdated.length > 0)
+  if (pendingId !== undefined && mayHaveSwapped && outdated.length > 0)
     return context.members.statuses.some(({ name }) => name === instance)
       ? advanceRestore({ context, store, dependencies }, restore)
       : recordRestoreWait(
           store,
           restore,
-          `${instance} to respond. To abandon the swap, delete the pods of ${joinInstanceNames(outdated)}, whose agents are too old to revoke it`,
+          `${instance} to respond. To abandon the swap, delete the pods of ${joinInstanceNames(outdated)}, whose agents are too old to revoke it, and that of ${instance}`,
         );
   if (pendingId !== undefined) await revokeDataSwap(context, pendingId);
   const live = inferLiveData(restore, context.clusterId);

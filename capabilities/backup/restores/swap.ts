@@ -70,21 +70,22 @@ export function getPendingClusterId(
   return phase === "Swapping" && !isCommitted ? swap.clusterId : undefined;
 }
 
-export const listOutdatedAgents = ({ electable }: ClusterMembers): readonly ObservedInstance[] =>
-  electable.filter(({ member }) => member !== undefined && !agentAwaitsSwapCommit(member));
+export const listOutdatedAgents = (instances: readonly ObservedInstance[]): readonly ObservedInstance[] =>
+  instances.filter(({ member }) => member !== undefined && !agentAwaitsSwapCommit(member));
 
-export function describeAgentUpdateWait(members: ClusterMembers): string | undefined {
-  const outdated = listOutdatedAgents(members);
+export function describeAgentUpdateWait(instances: readonly ObservedInstance[]): string | undefined {
+  const outdated = listOutdatedAgents(instances);
   if (outdated.length === 0) return undefined;
   return (
     `a newer agent on ${joinInstanceNames(outdated)}, because an interrupted data swap can lose data with agents up to 0.5.0. ` +
-    "Set spec.update.agent: now on the cluster, which does not restart MySQL"
+    "Set spec.update.agent: now on the cluster, which does not restart MySQL" +
+    (outdated.every(({ isInSpec }) => isInSpec) ? "" : ", and undo the scale-in")
   );
 }
 
 /** Closes the cluster only when every electable member responds, so that the downtime lasts only seconds. */
 export function decideStepBeforeDataSwap(situation: DataSwapInput): DataSwapStep {
-  const { restore, members, blockingActivity, now } = situation;
+  const { restore, instances, members, blockingActivity, now } = situation;
   const { leader, electable } = members;
   const { instance = "", swap } = restore.status ?? {};
   if (blockingActivity !== undefined) return wait(blockingActivity);
@@ -92,12 +93,16 @@ export function decideStepBeforeDataSwap(situation: DataSwapInput): DataSwapStep
   const hasFailed = swap !== undefined && swap.clusterId === undefined;
   if (hasFailed && now.getTime() - lastMs < RETRY_DELAY_MS)
     return wait("one minute before retrying the data swap");
-  const silent = electable.filter(({ member }) => member === undefined);
+  // Before a revert, a scale-in may have taken the restoring member's vote.
+  const participants = instances.filter(
+    ({ name }) => name === instance || electable.some((one) => one.name === name),
+  );
+  const silent = participants.filter(({ member }) => member === undefined);
   if (silent.length > 0)
     return wait(
       `${joinInstanceNames(silent)} to respond, because every instance must acknowledge the data swap`,
     );
-  const agentWait = describeAgentUpdateWait(members);
+  const agentWait = describeAgentUpdateWait(participants);
   if (agentWait !== undefined) return wait(agentWait);
   if (selectDataToSwapIn(restore) === INACTIVE_DATA.previous) return { action: "close" };
   if (leader === undefined) return wait("a primary");
@@ -138,7 +143,11 @@ function decideWhileClosing(
     mayHaveServed(restoringMember, clusterId)
   )
     return { action: "cancelRollback" };
-  const open = members.electable.filter(({ member }) => !hasAcknowledgedClosure(member, swap.clusterId));
+  const open = members.electable.filter(({ member }) =>
+    swap.failure !== undefined && member && !agentAwaitsSwapCommit(member)
+      ? !isOutdatedAgentClosed(member, clusterId)
+      : !hasAcknowledgedClosure(member, swap.clusterId),
+  );
   if (open.length === 0) return { action: "requestSwap" };
   const sinceMs = now.getTime() - Date.parse(swap.closedTime ?? "");
   const reason = `${joinInstanceNames(open)} did not stop serving within ${timeoutMs / 1_000} seconds`;
@@ -152,14 +161,23 @@ function decideWhileClosing(
 const hasAcknowledgedClosure = (member: MemberStatus | undefined, pendingId: string | undefined): boolean =>
   member?.closed === true && !reportsPrimaryRole(member) && member.pendingClusterId === pendingId;
 
+/**
+ * A swap from before an operator upgrade may need a rollback, although its agents store no pending ID. A member with
+ * another cluster ID cannot become the others' primary.
+ */
+const isOutdatedAgentClosed = (member: MemberStatus, clusterId: string): boolean =>
+  !reportsPrimaryRole(member) && (member.closed === true || member.clusterId !== clusterId);
+
 /** The member has swapped its data. The others keep theirs until mysqld has shown that it can use the new data. */
 function decideCommit(situation: DataSwapInput, member: MemberStatus, clusterId: string): DataSwapStep {
   // An agent up to 0.5.0 opens by itself, and its ID is then adopted like that of a recovery.
   if (member.mysqld === "running" && !isWritablePrimary(member)) return { action: "commit", clusterId };
   const reason = describeOpenTimeout(situation, member, situation.restore.status?.swap?.orderedTime);
-  return reason === undefined || !agentAwaitsSwapCommit(member) || isWritablePrimary(member)
-    ? wait(`${member.name} to start serving: ${member.cause ?? member.phase}. ${ABANDON_ADVICE}`)
-    : { action: "abandon", reason };
+  const canUndo = agentAwaitsSwapCommit(member);
+  if (reason !== undefined && !isWritablePrimary(member))
+    return { action: canUndo ? "abandon" : "rollBack", reason };
+  const awaited = `${member.name} to start serving: ${member.cause ?? member.phase}`;
+  return wait(canUndo ? `${awaited}. ${ABANDON_ADVICE}` : awaited);
 }
 
 /** A primary commits under the cluster ID before it opens, and a rollback must discard no client's write. */
