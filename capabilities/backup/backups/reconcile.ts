@@ -105,7 +105,10 @@ function buildMonitorContext({ context, store, dependencies }: QueueContext): Ba
   return { store, cluster, settings, historyCache, currentIdentity, ...(instances && { instances }) };
 }
 
-/** A Job with the same store and method would be blocked too, so creating it would only claim more volumes. */
+/**
+ * One Job can be blocked by a cause of its own, such as the zone of its scratch volume. Two blocked Jobs with the same
+ * store and method indicate a common cause, and further Jobs would only claim more volumes.
+ */
 function describeSharedBlocker(
   { cluster }: ReconcileContext,
   backup: MySQLBackup,
@@ -113,9 +116,10 @@ function describeSharedBlocker(
 ): string | undefined {
   const getRoute = (one: MySQLBackup): string =>
     `${getEffectiveBackupMethod(one)} ${one.spec.store ?? cluster.spec.backup?.stores?.[0]?.name}`;
-  const same = blocked.find((one) => getRoute(one.backup) === getRoute(backup));
+  const [, second] = blocked.filter((one) => getRoute(one.backup) === getRoute(backup));
   return (
-    same && `MySQLBackup ${same.backup.metadata.name} to finish. That backup is waiting for ${same.waitsFor}`
+    second &&
+    `MySQLBackup ${second.backup.metadata.name} to finish (to cancel it, delete it). That backup is waiting for ${second.waitsFor}`
   );
 }
 

@@ -74,22 +74,32 @@ describe("a backup that is copying an instance", () => {
 });
 
 describe("a backup whose pod cannot be scheduled", () => {
-  beforeEach(async () => {
+  async function blockJobs(): Promise<void> {
     const conditions = [
       { type: "PodScheduled", status: "False", message: "0/3 nodes are available: 3 Insufficient memory." },
     ];
     harness.startJobs({ phase: "Pending", conditions });
     harness.nowMs += 60_000;
     await harness.reconcile();
-  });
+  }
+  beforeEach(blockJobs);
 
   test("does not delay a restart", async () => {
     await requestRollingRestart();
     expect(harness.events("Restarted")).toHaveLength(1);
   });
 
-  test("does not delay a backup to another store", async () => {
-    harness.createBackup("weekly", { store: "disk" });
+  test("stops further Jobs once a second one with its store and method is blocked too", async () => {
+    harness.createBackup("second");
+    harness.createBackup("third");
+    await harness.reconcile();
+    await blockJobs();
+    expect(harness.jobs()).toHaveLength(2);
+    expect(harness.describeBackup("third")).toMatch(/delete it.*Insufficient memory/);
+  });
+
+  test.each(["main", "disk"])("does not delay a backup to store %s", async (store) => {
+    harness.createBackup("weekly", { store });
     await harness.reconcile();
     harness.startJobs();
     harness.finishJob("weekly-00000002", SUCCESSFUL_BACKUP_RESULT);

@@ -124,7 +124,6 @@ describe("a blocked MySQLBackup", () => {
     harness.simulateHealthyMembers();
     arrange();
     harness.createBackup("nightly", own);
-    harness.createBackup("second", own);
     await harness.reconcile();
     simulateKubernetes();
     harness.nowMs += 10_000;
@@ -140,10 +139,6 @@ describe("a blocked MySQLBackup", () => {
       ["Complete", "False", expect.stringMatching(waitsFor)],
       ["Failed", "False", expect.stringMatching(waitsFor)],
     ]);
-    // A backup that is queued behind it reports the same cause.
-    const [expectedMessage = ""] =
-      /[\w ]{12,}/.exec(conditions[0]?.message.replace(/^Waiting for (pod \S+ to start: )?/, "") ?? "") ?? [];
-    expect(harness.describeBackup("second")).toContain(expectedMessage);
   });
 
   test("reports a cluster that does not exist", async () => {

@@ -20,6 +20,12 @@ interface HoldCase {
 }
 
 const RUNNING = { ageHours: 100, podPhase: "Running" };
+const withEndpoints = (owner: string | undefined, reader: string): HoldCase => ({
+  ...RUNNING,
+  namespace: "other",
+  ownerStore: { name: "main", s3: { bucket: "shop", endpoint: owner } },
+  store: { name: "main", s3: { bucket: "shop", endpoint: reader } },
+});
 const CASES: readonly (readonly [string, HoldCase, boolean])[] = [
   ["is pending in the owner's namespace", { namespace: "retail", ageHours: 23 }, true],
   ["is pending in a trusted namespace", { namespace: "vault" }, true],
@@ -36,6 +42,15 @@ const CASES: readonly (readonly [string, HoldCase, boolean])[] = [
   ["has had a pending pod for a day", { namespace: "retail", ageHours: 24, podPhase: "Pending" }, false],
   ["has been running for days", { namespace: "retail", ...RUNNING }, true],
   ["reads the same bucket from an unlisted namespace", { namespace: "other", ...RUNNING }, true],
+  ["reads another server", withEndpoints(undefined, "https://s3.example.com"), false],
+  ["reads its own Service of the same name", withEndpoints("http://minio", "http://minio"), false],
+  [
+    "reads the owner's Service",
+    withEndpoints("http://minio:9000", "https://minio.retail.svc.cluster.local/"),
+    true,
+  ],
+  ["names Amazon's endpoint", withEndpoints(undefined, "https://s3.eu-west-2.amazonaws.com"), true],
+  ["has an invalid endpoint", withEndpoints(undefined, "http://["), false],
   [
     "reads another bucket",
     { namespace: "other", store: { name: "main", s3: { bucket: "own" } }, ...RUNNING },

@@ -73,8 +73,8 @@ export async function holdsBackRetention(
   reader: StoreReader,
   { owner, store }: RetainedStore,
 ): Promise<boolean> {
-  const { namespace, cluster, since = "" } = reader;
-  const hasExpired = now.getTime() - Date.parse(since) >= PENDING_HOLD_MS;
+  const { namespace, cluster } = reader;
+  const hasExpired = hasPendingHoldExpired(reader, now);
   const { namespace: ownerNamespace = "" } = owner.metadata;
   const jobNamespace = cluster?.metadata.namespace ?? namespace;
   if ([namespace, jobNamespace].some((one) => isTrusted(one, owner)))
@@ -84,8 +84,12 @@ export async function holdsBackRetention(
   const isShared = read.ref && formatStoreRef(read, jobNamespace) === formatStoreRef(store, ownerNamespace);
   if ((!isShared || hasExpired) && !(await unlessForbidden(isJobRunning(kube, reader)))) return false;
   const location = await unlessForbidden(locateStore(kube, read, jobNamespace));
-  return location !== undefined && location === (await locateStore(kube, store, ownerNamespace));
+  if (location === undefined) return false;
+  return isShared === true || location === (await locateStore(kube, store, ownerNamespace));
 }
+
+const hasPendingHoldExpired = ({ since = "" }: StoreReader, now: Date): boolean =>
+  now.getTime() - Date.parse(since) >= PENDING_HOLD_MS;
 
 const findSourceStore = ({ cluster, source }: StoreReader): ClusterStoreEntry | undefined =>
   cluster?.spec.backup?.stores?.find(({ name }) => name === (source.store ?? name));
@@ -93,10 +97,7 @@ const findSourceStore = ({ cluster, source }: StoreReader): ClusterStoreEntry | 
 const formatStoreRef = ({ ref }: ClusterStoreEntry, namespace: string): string | undefined =>
   ref && `${ref.namespace ?? namespace}/${ref.name}`;
 
-/**
- * Returns undefined if the namespace may not use the store. The endpoint is left out, because namespaces often reach
- * one server by different names.
- */
+/** Returns undefined if the namespace may not use the store. */
 async function locateStore(
   kube: Kube,
   store: ClusterStoreEntry,
@@ -104,8 +105,18 @@ async function locateStore(
 ): Promise<string | undefined> {
   const found = await resolveStoreReference(kube, store, namespace);
   if ("waitsFor" in found) return undefined;
-  const url = formatStoreUrl(found.location);
-  return found.location.pvc ? `${namespace} ${url}` : url;
+  const { pvc, s3, azure } = found.location;
+  return `${pvc ? namespace : identifyServer((s3 ?? azure)?.endpoint, namespace)} ${formatStoreUrl(found.location)}`;
+}
+
+/** Gives the same result for all DNS names of a Service, and for all endpoints of Amazon S3, which is the default. */
+function identifyServer(endpoint: string | undefined, namespace: string): string {
+  if (endpoint === undefined || !URL.canParse(endpoint)) return endpoint ?? "";
+  const { hostname } = new URL(endpoint);
+  if (/(^|\.)s3[.-]/.test(hostname) && hostname.endsWith(".amazonaws.com")) return "";
+  return /[.:]/.test(hostname)
+    ? hostname.replace(/^([^.]+\.[^.]+)\.svc(\..*)?$/, "$1")
+    : `${hostname}.${namespace}`;
 }
 
 /** A pod that has succeeded counts until the controller has recorded its result and deleted it. */
