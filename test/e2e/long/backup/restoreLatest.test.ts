@@ -30,7 +30,7 @@ beforeAll(async () => {
     archive: { interval: "1h" },
   };
   await applyCluster(STALL, { instances: 1, backup, deletion: { volumes: "delete" } });
-  await waitForHealthyCluster(STALL, { deadlineMs: HEALTHY_TIMEOUT_MS });
+  await waitForHealthyCluster(STALL, { deadlineMs: HEALTHY_TIMEOUT_MS, instances: 1 });
   await queryPrimary(STALL, "CREATE TABLE prices (id INT PRIMARY KEY, price INT)");
   await createBackupAndWait("stall-monday", { cluster: STALL.name });
 }, 600_000);
