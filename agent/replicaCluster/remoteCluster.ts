@@ -29,6 +29,10 @@ const POLL_INTERVAL_MS = 2_000;
 const CREATE_REQUEST_TABLE_SQL =
   "CREATE TABLE IF NOT EXISTS porpoise.ask (cluster CHAR(36) NOT NULL PRIMARY KEY, epoch BIGINT UNSIGNED NOT NULL, until TIMESTAMP(3) NOT NULL) ENGINE=InnoDB CHARACTER SET ascii";
 
+/** The statement runs in the server's time zone, whose local times repeat when daylight saving time ends. */
+export const buildDeadlineSql = (afterMs: number): string =>
+  `CONCAT(UTC_TIMESTAMP(3) + INTERVAL ${afterMs * 1_000} MICROSECOND, '+00:00')`;
+
 export interface SitePairClusterIds {
   /** The IDs of this cluster. `remoteId` is the remote cluster's ID according to the spec. */
   readonly localIds: readonly string[];
@@ -130,7 +134,7 @@ export class RemoteClusterMonitor {
    * The request lasts for `forMs`, or until the writer of `epoch` is replaced. A duration of 0 cancels it.
    */
   async requestPromotion(session: MysqlSession, epoch: number, forMs: number): Promise<void> {
-    const until = `NOW(3) + INTERVAL ${forMs * 1_000} MICROSECOND`;
+    const until = buildDeadlineSql(forMs);
     const rows = this.server.clusterIds.map((id) => `(${quoteString(id)}, ${epoch}, ${until})`).join(", ");
     const replace = `REPLACE INTO porpoise.ask VALUES ${rows}`;
     await session.batch([CREATE_REQUEST_TABLE_SQL, replace], QUERY_TIMEOUT_MS);

@@ -5,10 +5,12 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { locateTransactions } from "../../../../agent/binlog/locate";
 import { MysqlSession } from "../../../../agent/mysqld/connections/session";
+import { buildDeadlineSql } from "../../../../agent/replicaCluster/remoteCluster";
 import { buildInsertSiteRowSql, CREATE_SITE_TABLE_SQL } from "../../../../agent/replicaCluster/sql";
 import { rollBackRowChanges } from "../../../../agent/replicaCluster/undo/apply";
 import { buildRollbackPlan } from "../../../../agent/replicaCluster/undo/rollbackPlan";
 import { subtractGtidSet } from "../../../../api/mysql/gtid";
+import { buildTimeZoneStatements } from "../../../../api/mysql/timeZones";
 import { buildTestMysqldConfig } from "../../../kit/backup/backupJob";
 import { BinlogHistoryServer } from "../../../kit/backup/historyServer";
 
@@ -79,4 +81,15 @@ test("an agent's session logs the server's time zone, and returns to UTC even af
   expect((await session.batch(["CREATE USER one", zone]))[1]).toEqual([{ zone: "+09:00" }]);
   await expect(session.query("CREATE USER one")).rejects.toMatchObject({ errno: 1396 });
   expect(await session.query(zone)).toEqual([{ zone: "+00:00" }]);
+});
+
+test("the deadline of a promotion request is exact in the hour that repeats", async () => {
+  const results = await session.batch([
+    ...buildTimeZoneStatements(),
+    "SET time_zone='America/New_York', timestamp=1793514600",
+    "CREATE TEMPORARY TABLE porpoise.deadline (until TIMESTAMP(3))",
+    `INSERT INTO porpoise.deadline VALUES (${buildDeadlineSql(60_000)})`,
+    "SELECT UNIX_TIMESTAMP(until) - UNIX_TIMESTAMP() seconds FROM porpoise.deadline",
+  ]);
+  expect(Number(results.at(-1)?.[0]?.["seconds"])).toBe(60);
 });
