@@ -20,9 +20,9 @@ export interface TableLoad {
 }
 
 /** A duplicate entry, or a violated check. */
-const CONSTRAINT_ERRORS: ReadonlySet<number | undefined> = new Set([1062, 3819]);
+export const CONSTRAINT_ERRORS: ReadonlySet<number | undefined> = new Set([1062, 3819]);
 
-const isConstraintError = (error: unknown): boolean =>
+export const isConstraintError = (error: unknown): boolean =>
   error instanceof StatementRejectedError && CONSTRAINT_ERRORS.has(error.errorNumber);
 
 export async function loadTables(request: TableLoad): Promise<TableDifference[]> {

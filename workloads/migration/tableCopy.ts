@@ -3,6 +3,8 @@ import { Readable } from "node:stream";
 import type { Connection, ResultSetHeader, RowDataPacket } from "mysql2/promise";
 import { getErrorMessage } from "../../utils/errorMessage";
 import { formatCount } from "../../utils/formatCount";
+import { StatementRejectedError } from "../../lib/sqlDump/client";
+import { analyseExpressions } from "../../lib/sqlDump/expressions";
 import {
   buildRowSettingsStatement,
   DEFAULT_ROW_SETTINGS,
@@ -10,6 +12,8 @@ import {
 } from "../../lib/sqlDump/rowSettings";
 import { compareGeneratedColumns, type TableDifference } from "../dump/differences";
 import type { InsertSession } from "../dump/insertSession";
+import { CONSTRAINT_ERRORS, isConstraintError } from "../dump/loadTables";
+import { listRelaxedConstraints } from "../dump/rewriteTables";
 import type { SessionPool } from "../dump/sessionPool";
 import type { JobProgressTracker } from "../job/progress";
 import { visitRows } from "../../lib/mysqlProtocol/mysql2Client";
@@ -56,7 +60,7 @@ export class TableCopy {
   /** Resolves when the last range has started. The worker that finishes last verifies the table. */
   async start(pool: SessionPool<CopyWorker>): Promise<void> {
     const fail = (cause: unknown): never => {
-      throw new Error(`failed to copy ${this.name}: ${getErrorMessage(cause)}`, { cause });
+      throw new Error(`failed to copy ${this.name}: ${this.explain(cause)}`, { cause });
     };
     let after: KeyBoundary | undefined;
     while (!this.hasAllRanges) {
@@ -69,6 +73,14 @@ export class TableCopy {
       await pool.start((worker) => this.copyRange(worker, range).catch(fail));
       after = through;
     }
+  }
+
+  /** Unlike a restore, a migration cannot relax a constraint, because the source's later DDL may refer to it. */
+  private explain(error: unknown): string {
+    const constraints = listRelaxedConstraints(analyseExpressions(this.plan.table.definition.toString()));
+    if (!isConstraintError(error) || constraints.length === 0) return getErrorMessage(error);
+    const { timeZone } = this.layout.settings ?? DEFAULT_ROW_SETTINGS;
+    return `a check or unique key rejects rows in time zone ${timeZone}, probably because they were written under another zone or other settings. Exclude the table, or drop these constraints on the source: ${constraints.map(({ name }) => name).join(", ")}`;
   }
 
   private async copyRange(worker: CopyWorker, range: string): Promise<void> {
@@ -142,8 +154,12 @@ async function loadBatch(target: Connection, sql: string, { bytes, rows }: RowBa
   });
   if (result.affectedRows === rows) return;
   const [warnings] = await target.query<RowDataPacket[]>("SHOW WARNINGS");
-  const onePerCode = new Map(warnings.map((warning) => [warning["Code"], String(warning["Message"])]));
-  throw new Error(
+  const onePerCode = new Map(
+    warnings.map((warning) => [Number(warning["Code"]), String(warning["Message"])]),
+  );
+  throw new StatementRejectedError(
     `MySQL rejected ${formatCount(rows - result.affectedRows, "row")}: ${[...onePerCode.values()].join("; ")}`,
+    undefined,
+    [...onePerCode.keys()].find((code) => CONSTRAINT_ERRORS.has(code)),
   );
 }

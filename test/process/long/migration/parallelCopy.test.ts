@@ -226,6 +226,26 @@ describe.each(SERIES)("a parallel copy from %s", (series) => {
     expect(warnings).toEqual([expect.stringMatching(/^These generated columns .*: zoned\.other \(`h`\)\.$/)]);
   });
 
+  // MariaDB may refuse to index an expression that depends on the session.
+  test.skipIf(series.startsWith("mariadb")).each([
+    ["LOAD DATA", "INT"],
+    ["INSERT", "ENUM('', 'a')"],
+  ])("names the constraint to drop if %s rejects rows from mixed time zones", async (_, type) => {
+    await external.run([
+      "DROP DATABASE IF EXISTS mixed",
+      "CREATE DATABASE mixed",
+      `CREATE TABLE mixed.t (id INT PRIMARY KEY, ts TIMESTAMP NULL, e ${type}, h INT AS (HOUR(ts)) STORED, UNIQUE KEY hourly (h))`,
+      "SET time_zone='+01:00'",
+      "INSERT INTO mixed.t (id, ts) VALUES (1, '2026-03-01 01:00')",
+      "SET time_zone='+02:00'",
+      "INSERT INTO mixed.t (id, ts) VALUES (2, '2026-03-01 02:00')",
+    ]);
+    await expect(copy("mixed")).rejects.toThrow("drop these constraints on the source: `hourly`");
+    await external.run(["ALTER TABLE mixed.t DROP KEY hourly"]);
+    await copy("mixed");
+    await expectSameResult("SELECT id, UNIX_TIMESTAMP(ts) at FROM mixed.t ORDER BY id");
+  });
+
   test("splits tables by every supported kind of key and copies each row once", async () => {
     const { log } = await copy("shapes");
     for (const name of Object.keys(SPLIT_TABLES))
