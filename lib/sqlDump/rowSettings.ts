@@ -2,6 +2,7 @@
  * MySQL accepts no values for generated columns, and evaluates all expressions again when it loads a row. This
  * module chooses the session settings under which they have their original values (ADR 107).
  */
+import { EXPRESSION_SQL_MODES } from "../../api/mysql/dataOptions";
 import { quoteDumpString } from "../../api/mysql/quote";
 import type { TableExpressions } from "./expressions";
 
@@ -23,14 +24,15 @@ export const DEFAULT_ROW_SETTINGS: RowSettings = {
   sqlMode: "NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES",
 };
 
-/** These modes change the result of an expression, but neither reject a value nor change the syntax. */
-const RESULT_MODES = /NO_UNSIGNED_SUBTRACTION|PAD_CHAR_TO_FULL_LENGTH|TIME_TRUNCATE_FRACTIONAL/g;
 const SAMPLED_ROWS = 10_000;
 
 /** Returns the settings that correspond to a server's defaults. A pod's system time zone is UTC. */
 export const deriveRowSettings = (timeZone: string, sqlMode: string): RowSettings => ({
   timeZone: /^(SYSTEM|(Etc\/)?UTC)$/i.test(timeZone) ? UTC : timeZone,
-  sqlMode: [DEFAULT_ROW_SETTINGS.sqlMode, ...(sqlMode.toUpperCase().match(RESULT_MODES) ?? [])].join(","),
+  sqlMode: [
+    DEFAULT_ROW_SETTINGS.sqlMode,
+    ...EXPRESSION_SQL_MODES.filter((mode) => sqlMode.toUpperCase().includes(mode)),
+  ].join(","),
 });
 
 export async function readServerRowSettings(query: QueryFunction): Promise<RowSettings> {

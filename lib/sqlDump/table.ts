@@ -5,7 +5,9 @@ import { markOffsetColumns, type DumpedColumn } from "./literals";
 import { stripServerSpecificClauses } from "./portable";
 import {
   chooseRowSettings,
+  DEFAULT_ROW_SETTINGS,
   readServerRowSettings,
+  UTC,
   type QueryFunction,
   type RowSettings,
 } from "./rowSettings";
@@ -75,6 +77,25 @@ export async function readTableDefinition(
   return {
     definition: stripServerSpecificClauses(definition),
     columns: markOffsetColumns(columns, rowSettings),
+    rowSettings,
+  };
+}
+
+/** MySQL rejects an offset on the zero value. */
+const TIMESTAMP_DEFAULT = /^ {2}`(?:[^`]|``)+` timestamp\b[^'\n]* DEFAULT '[12][^']+/gm;
+
+/**
+ * Makes a table load in the default time zone of a primary, unless its expressions need another. Replicas keep the
+ * last zone that was logged, and would otherwise compute the generated values of other clients in UTC (ADR 107).
+ */
+export function adaptToPrimaryZone(table: DumpedTable, timeZone: string): DumpedTable {
+  if (timeZone === UTC) return table;
+  const rowSettings = analyseExpressions(table.definition).usesTimeZone
+    ? table.rowSettings
+    : { ...(table.rowSettings ?? DEFAULT_ROW_SETTINGS), timeZone };
+  return {
+    definition: `SET time_zone=${quoteDumpString(timeZone)};\n${table.definition.replace(TIMESTAMP_DEFAULT, `$&${UTC}`)}`,
+    columns: markOffsetColumns(table.columns, rowSettings),
     rowSettings,
   };
 }

@@ -29,6 +29,7 @@ export async function copyStagedDatabases(
   const liveNames = new Map(names.map((name) => [buildStagingDatabaseName(id, "restored", name), name]));
   const staged = [...liveNames.keys()];
   const serverSettings = await withPrimarySession(address, readServerRowSettings);
+  const source = { server, signal, clients, primaryZone: serverSettings.timeZone };
   const ended = new AbortController();
   const expected = readSourceChecksums(server, staged, {
     count: 1,
@@ -37,7 +38,7 @@ export async function copyStagedDatabases(
   expected.catch(() => undefined); // It is awaited after the load.
   try {
     const loaded = await loadTables({
-      read: () => throttleStream(streamDatabaseDump({ server, signal, clients }, staged), throttle, progress),
+      read: () => throttleStream(streamDatabaseDump(source, staged), throttle, progress),
       load: (statements) => loadSqlStream(address, statements),
       serverSettings,
     });

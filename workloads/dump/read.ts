@@ -4,7 +4,8 @@ import { spawnMysqlClient, type MysqlClientConfig } from "./client";
 import { fillDumpSkeleton } from "../../lib/sqlDump/skeleton";
 import type { SeparateRows } from "./parallelDump";
 import { dumpTableRows, ROW_CLIENT_FLAGS, ROW_SESSION_SQL, type RowClient } from "../../lib/sqlDump/rows";
-import { readTableDefinition } from "../../lib/sqlDump/table";
+import { UTC } from "../../lib/sqlDump/rowSettings";
+import { adaptToPrimaryZone, readTableDefinition } from "../../lib/sqlDump/table";
 
 /**
  * `rows`: everything in the databases.
@@ -26,6 +27,8 @@ export interface DumpSourceServer {
   readonly server: JobMysqld;
   readonly signal: AbortSignal;
   readonly clients?: MysqlClientConfig["clients"];
+  /** The default time zone of the primary that loads the dump, if one does. */
+  readonly primaryZone?: string;
 }
 
 /**
@@ -34,7 +37,7 @@ export interface DumpSourceServer {
  * @throws Error with MySQL's message
  */
 export async function* streamDatabaseDump<Separate = never>(
-  { server, signal, clients }: DumpSourceServer,
+  { server, signal, clients, primaryZone = UTC }: DumpSourceServer,
   databases: readonly string[],
   scope: DumpScope = "rows",
   separate?: (table: string, readRows: SeparateRows) => Separate | undefined,
@@ -48,7 +51,11 @@ export async function* streamDatabaseDump<Separate = never>(
   const rows = startRowClient(clientConfig);
   try {
     yield* fillDumpSkeleton<Buffer | Separate>(client.stdout as AsyncIterable<Buffer>, {
-      table: (db, name) => server.inOneSession((query) => readTableDefinition(query, db, name)),
+      table: async (db, name) =>
+        adaptToPrimaryZone(
+          await server.inOneSession((query) => readTableDefinition(query, db, name)),
+          primaryZone,
+        ),
       rows(db, name, table) {
         const replacement = separate?.(name, async function* () {
           const own = startRowClient(clientConfig);

@@ -73,6 +73,9 @@ const SCHEMA = [
   "INSERT INTO mixed.shifts (id, ts) VALUES (2, '2026-03-01 05:00')",
   "CREATE TABLE mixed.bits (b BIT(5) PRIMARY KEY, j JSON)",
   "INSERT INTO mixed.bits VALUES (5, JSON_ARRAY(b))",
+  "CREATE DATABASE plain",
+  "CREATE TABLE plain.visits (ts TIMESTAMP DEFAULT '2026-03-01 05:00' PRIMARY KEY)",
+  "INSERT INTO plain.visits VALUES ()",
 ];
 
 const WARNINGS = [
@@ -109,6 +112,14 @@ async function createDependencies(warnings: string[] = []) {
   const warn = (message: string): void => void warnings.push(message);
   const progress = { startPhase() {}, addBytes() {}, setBytes() {}, warn, warnings };
   return { store: await openBackupStore(base.store), signal, progress };
+}
+
+async function waitForReplicas(): Promise<void> {
+  const gtids = parseGtidSet(await queryExecutedGtidText(primary));
+  for (const instance of cluster.instances)
+    await waitUntil(`${instance.name} to catch up`, async () =>
+      containsGtidSet(parseGtidSet(await queryExecutedGtidText(instance)), gtids),
+    );
 }
 
 const createVolume = (): string => mkdtempSync(join(cluster.directory, "volume-"));
@@ -191,17 +202,32 @@ test("a database restore keeps generated values on every instance, and names the
     expect(warnings, attempt).toEqual(WARNINGS);
   }
   await runDatabaseSwapStep({ step: SWAP_STEP.swapIn, id: config.id, login }, signal);
-  const gtids = await queryExecutedGtidText(primary);
-  for (const instance of cluster.instances) {
-    await waitUntil(`${instance.name} to apply the swap`, async () =>
-      containsGtidSet(parseGtidSet(await queryExecutedGtidText(instance)), parseGtidSet(gtids)),
-    );
+  await waitForReplicas();
+  for (const instance of cluster.instances)
     expect(await readValues((sql) => instance.sql(sql)), instance.name).toEqual(original);
-  }
   const enforced = await primary.sql(
     "SELECT constraint_name name FROM information_schema.table_constraints WHERE table_schema = 'mixed' AND table_name = 'shifts' AND enforced = 'YES' ORDER BY 1",
   );
   expect(enforced.map(({ name }) => name)).toEqual(["kept", "PRIMARY", "recent"]);
+});
+
+test("a database restore does not change what replicas compute for later transactions", async () => {
+  const config = { ...base, id: "bbbbbbbb", login, databases: ["plain"], data: createVolume() };
+  await stageRestoredDatabases(config, await createDependencies());
+  // This transaction logs no time zone, because its first row uses none.
+  await runAsAgent(
+    primary,
+    "SET time_zone=DEFAULT",
+    "CREATE TABLE plain.ids (id SERIAL)",
+    "CREATE TABLE plain.hours (ts TIMESTAMP PRIMARY KEY, h INT AS (HOUR(ts)) STORED)",
+    "BEGIN",
+    "INSERT INTO plain.ids VALUES ()",
+    "INSERT INTO plain.hours (ts) VALUES ('2026-03-01 05:00')",
+    "COMMIT",
+  );
+  await waitForReplicas();
+  for (const instance of cluster.instances)
+    expect(await instance.sql("SELECT h FROM plain.hours"), instance.name).toEqual([{ h: 5 }]);
 });
 
 test("a dump without settings, as earlier releases wrote it, is loaded in the cluster's time zone", async () => {
