@@ -106,7 +106,7 @@ async function alterPlainData(server: MysqldServer, session: MysqlSession): Prom
     if (!table) await session.batch(["SET SESSION sql_log_bin=0", statement]);
     else if (!(await rebuildTable(session, table.db, table.name, table.clauses)))
       rejected.push(
-        `${statement}: this would change generated values or timestamps. Copy the rows into a new table with INSERT ... SELECT in the application's time zone`,
+        `${statement}: this would change generated values or timestamps. Copy the rows into a new table with INSERT ... SELECT in the application's time zone, under sql_mode='NO_AUTO_VALUE_ON_ZERO'`,
       );
   };
   for (const step of statements)

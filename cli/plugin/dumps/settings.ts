@@ -40,7 +40,7 @@ export function describeSettings({ effects, names, server }: ImportContext): str
       ? []
       : warn(
           "default_time_zone",
-          `The dump loads its rows in the time zone ${effects.rowTimeZone}. If your application uses another one, the generated columns and indexes of these tables get other values, until you copy their rows into new tables with INSERT … SELECT in its time zone`,
+          `The dump loads its rows in the time zone ${effects.rowTimeZone}. If your application uses another one, the generated columns and indexes of these tables get other values, until you copy their rows into new tables with INSERT … SELECT in its time zone, under sql_mode='NO_AUTO_VALUE_ON_ZERO'`,
         );
   const source = Object.fromEntries(effects.options);
   return RECORDED_OPTIONS.filter(

@@ -273,7 +273,11 @@ test("encryption keeps generated values from the default zone and from UTC, and 
     "RENAME TABLE shop.other TO shop.plain",
     "CREATE TABLE shop.other LIKE shop.standard",
     "INSERT INTO shop.other (ts) SELECT ts FROM shop.plain",
+    "SET time_zone=DEFAULT, sql_mode='NO_AUTO_VALUE_ON_ZERO'",
+    "CREATE TABLE shop.copied (ts TIMESTAMP, KEY ((DATE(ts))))",
+    "INSERT INTO shop.copied SELECT ts FROM shop.repeated",
   ]);
+  expect(await member.sql("SELECT 1 FROM shop.copied WHERE UNIX_TIMESTAMP(ts) = 1792891800")).toHaveLength(1);
   for (const [table, zone] of Object.entries(zones)) {
     const [, rows] = await controlSession(member).batch([
       `SET time_zone='${zone}'`,
