@@ -4,7 +4,6 @@ import {
   EXPRESSION_OPTION_DEFAULTS,
   FULL_TEXT_OPTION_DEFAULTS,
   getDataOption,
-  type DataOptions,
 } from "../../../api/mysql/dataOptions";
 import { analyseExpressions } from "../../../lib/sqlDump/expressions";
 import type { ImportContext } from "./destination";
