@@ -6,7 +6,7 @@
 import { randomBytes } from "node:crypto";
 import { mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { EMPTY_GTID_SET, formatGtidSet, type GtidSet } from "../../../api/mysql/gtid";
+import { EMPTY_GTID_SET, formatGtidSet, parseGtidSet, type GtidSet } from "../../../api/mysql/gtid";
 import { DISABLED_STORAGE_ENGINES } from "../../../api/mysql/initialData";
 import {
   JobMysqld,
@@ -171,9 +171,26 @@ export class BinlogApplier {
   /** Shuts down cleanly so that the data needs no recovery. */
   async stop(): Promise<void> {
     await this.server.query("ALTER INSTANCE ENABLE INNODB REDO_LOG");
+    await this.storeExecutedGtids();
     await this.server.query(`DROP USER IF EXISTS '${ACCOUNT}'@localhost`);
     await this.server.stop();
     await rm(this.relayLogFolder, { recursive: true, force: true });
+  }
+
+  /**
+   * Without a binary log, MySQL does not store the GTID of a statement that changes nothing and follows an XA
+   * transaction on the same worker. It merges overlapping rows of this table when it starts.
+   */
+  private async storeExecutedGtids(): Promise<void> {
+    const [row] = await this.query("SELECT @@GLOBAL.gtid_executed gtids");
+    for (const [source, intervals] of parseGtidSet(String(row?.["gtids"]))) {
+      const [uuid, tag = ""] = source.split(":");
+      for (const [first, last] of intervals)
+        await this.query(
+          `INSERT INTO mysql.gtid_executed VALUES ('${uuid}', ${first}, ${last} /*!80300 , '${tag}' */)
+            ON DUPLICATE KEY UPDATE interval_end = ${last}`,
+        );
+    }
   }
 
   /** Cleans up after a failure. Does nothing after `stop`. */
