@@ -78,7 +78,7 @@ const addCounter: Feature = ({ random, seed }) => {
     ]);
   return {
     initial: [
-      `CREATE TABLE ${table} (id SERIAL, n INT) AUTO_INCREMENT=${random.pick(["1", "9007199254740993"])}`,
+      `CREATE TABLE ${table} (id SERIAL PRIMARY KEY, n INT) AUTO_INCREMENT=${random.pick(["1", "9007199254740993"])}`,
       ...withSetting("sql_mode", "NO_AUTO_VALUE_ON_ZERO", `INSERT INTO ${table} VALUES (0, 0)`),
       insert,
       ...drawGap(),
