@@ -9,6 +9,7 @@ import { TESTED_MYSQL_SERIES } from "../kit/process/mysqlPackage";
 import { queryOnNewConnection } from "../kit/process/query";
 import { WaitAbandonedError, waitFor } from "../kit/waits";
 import type { Stage } from "./generator/features";
+import { SIZE_OPTIONS } from "./generator/serverOptions";
 import type { Expectation, Expectations, GroupRun } from "./groupRun";
 import { findDifferences, formatDifference } from "./oracle/facts";
 import { REPLICA_DIFFERENCES } from "./oracle/verdict";
@@ -50,6 +51,7 @@ export async function startPlainServer(run: GroupRun, role: keyof typeof PORTS):
   await cp(await ensureTemplate(run), join(directory, "data"), { recursive: true });
   const settings = {
     ...run.group.options.initial,
+    ...SIZE_OPTIONS,
     server_id: port,
     gtid_mode: "ON",
     enforce_gtid_consistency: "ON",

@@ -114,6 +114,8 @@ export const listLongTestSteps = (): readonly TestStep[] => [
   defineMakeStep("test-proxy-faults N=30 SEED=1", 60),
   requireProgram("ProxySQL", defineMakeStep("test-proxy-faults N=30 SEED=1 PROXY=proxysql", 60)),
   defineMakeStep("test-statements", 90),
+  defineMakeStep("test-round-trip CASES=100", 120),
+  defineMakeStep("test-round-trip CASES=20 SEED=101 MYSQL=8.4", 40),
   defineMakeStep("test-sweep SEED=1", 240),
   defineMakeStep("test-arm64", 60),
   defineProjectStep("e2e"),

@@ -99,6 +99,9 @@ const defineQuickStep = (project: Project, options: VitestStepOptions): TestStep
 const defineFaultStep = (name: string, ...args: string[]): TestStep =>
   defineCommandStep(name, 20, "env", QUICK, getToolPath("tsx"), "test/faults/members/main.ts", "ci", ...args);
 
+/** A few cases on the paths that apply or load rows under the source's options. */
+const QUICK_ROUND_TRIP = ["SEED=1", "CASES=3", "ONLY=replay,dump,databases,import,encrypt"];
+
 const BACKGROUND_CHECKS = defineCheckSteps(45, defineBackgroundStep);
 /** These fit into the time by which the process tests outlast the other lane of their stage. */
 const EARLY_CHECK_COUNT = 4;
@@ -119,6 +122,7 @@ const CI_STAGES: readonly TestStage[] = [
     [
       defineQuickStep("process", { excluded: [...FILES_WITHOUT_MYSQLD, ...FILES_LEFT_TO_LONG_RUN.process] }),
       defineQuickStep("process-long", { name: "process (from long)", files: LONG_FILES_IN_CI }),
+      defineCommandStep("round trips", 15, "make", "test-round-trip", ...QUICK_ROUND_TRIP),
     ],
     [
       defineFaultStep("Raft faults"),

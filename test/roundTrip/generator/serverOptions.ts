@@ -3,6 +3,16 @@ import { SeededRandom } from "../../sim/random";
 
 export type ServerOptions = Readonly<Record<string, string>>;
 
+/** Every server has room for a group's tables, and spends no time on allocating memory for statistics. */
+export const SIZE_OPTIONS: ServerOptions = {
+  table_open_cache: "1000",
+  innodb_buffer_pool_size: "64M",
+  innodb_log_buffer_size: "4M",
+  performance_schema_digests_size: "100",
+  performance_schema_error_size: "0",
+  performance_schema_events_statements_history_long_size: "0",
+};
+
 /** Values other than the default, for options that the MySQL manual describes as affecting data or binary logs. */
 const OPTION_VALUES: Readonly<Record<string, readonly string[]>> = {
   auto_increment_increment: ["2", "5"],

@@ -8,11 +8,11 @@ import type { LoopbackCluster, LoopbackClusterOptions, LoopbackInstance } from "
 import { prepareMysqlPackage } from "../../kit/process/mysqlPackage";
 import { getAgentLogin } from "../../kit/process/podSetup";
 import { awaitWithTimeout, waitUntil } from "../../kit/waits";
-import type { ServerOptions } from "../generator/serverOptions";
+import { SIZE_OPTIONS, type ServerOptions } from "../generator/serverOptions";
 import type { Expectation, GroupRun } from "../groupRun";
 import type { Fact } from "../oracle/facts";
 
-export const STEP_TIMEOUT_MS = 180_000;
+export const STEP_TIMEOUT_MS = 300_000;
 const EVENT_TIMEOUT_MS = 20_000;
 /** The two sites use two subnets. */
 export const SUBNETS = { source: 150, restored: 151, migrated: 152, sites: 153 };
@@ -21,7 +21,7 @@ export const getLogin = ({ directory }: LoopbackInstance): ConnectionOptions => 
 
 export const buildClusterOptions = (options: ServerOptions): LoopbackClusterOptions => ({
   members: 1,
-  config: { ...options, table_open_cache: "1000", innodb_buffer_pool_size: "64M" },
+  config: { ...options, ...SIZE_OPTIONS },
   usesCachedData: options["lower_case_table_names"] === undefined,
 });
 
