@@ -157,11 +157,13 @@ const addXaTransactions: Feature = ({ random, seed }) => {
     `XA END 'x${seed}'`,
   ];
   const prepare = `XA PREPARE 'x${seed}'`;
+  const noOp = "DROP TABLE IF EXISTS absent";
   const drawEnd = (): string => `XA ${random.pick(["COMMIT", "ROLLBACK"])} 'x${seed}'`;
   return {
     initial: [`CREATE TABLE ${table} (id INT PRIMARY KEY)`, ...start(1), `XA COMMIT 'x${seed}' ONE PHASE`],
     prepared: [...start(2), prepare],
-    history: [drawEnd(), ...start(3), prepare, drawEnd()],
+    // A statement without an effect still has a GTID, which an applier can lose after an XA statement.
+    history: [drawEnd(), ...start(3), prepare, noOp, drawEnd(), noOp],
   };
 };
 
