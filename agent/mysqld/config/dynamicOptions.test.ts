@@ -59,3 +59,20 @@ test("stops setting options as soon as newer ones supersede them", async () => {
   expect(await setDynamicMysqlOptions(mysqld, config, isWanted)).toBeUndefined();
   expect(mysqld.queries).toEqual(["SET GLOBAL max_connections=7"]);
 });
+
+test.each([
+  [320, 384, false],
+  [320, 1_024, true],
+  [32, 128, true],
+])(
+  "a warning about a buffer pool of %i MiB that stays at %i MiB is a rejection: %s",
+  async (wanted, actual, expected) => {
+    const mib = 1024 ** 2;
+    const row = { warningStatus: 1, Code: 1210, Message: "Cannot resize", v: actual * mib, unit: 128 * mib };
+    const result = await setDynamicMysqlOptions(
+      { query: async () => [row] },
+      { innodb_buffer_pool_size: String(wanted * mib) },
+    );
+    expect(result?.rejectedOptions).toEqual(expected ? { innodb_buffer_pool_size: "Cannot resize" } : {});
+  },
+);

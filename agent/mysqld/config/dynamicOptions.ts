@@ -110,5 +110,20 @@ async function setOne(
   if (capWarnings.length === 0) return undefined;
   const [row] = await session.query(`SELECT @@global.${option} v`, QUERY_TIMEOUT_MS);
   // If the value was applied, the warning was only advice.
-  return Number(row?.["v"]) === Number(value) ? undefined : capWarnings.join(" ");
+  const expected =
+    option === "innodb_buffer_pool_size" ? await roundUpPoolSize(session, Number(value)) : Number(value);
+  return Number(row?.["v"]) === expected ? undefined : capWarnings.join(" ");
+}
+
+/**
+ * InnoDB rounds the size up to whole chunks per pool instance, and warns if the pool already has that size. A size
+ * below one chunk is not rounded here, because a restart would apply it.
+ */
+async function roundUpPoolSize(session: Mysqld, bytes: number): Promise<number> {
+  const [row] = await session.query(
+    "SELECT @@innodb_buffer_pool_chunk_size * @@innodb_buffer_pool_instances unit",
+    QUERY_TIMEOUT_MS,
+  );
+  const unitBytes = Number(row?.["unit"]);
+  return bytes > unitBytes ? Math.ceil(bytes / unitBytes) * unitBytes : bytes;
 }
