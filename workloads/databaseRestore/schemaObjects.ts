@@ -40,16 +40,23 @@ export async function readSchemaObjects(
   { names, tables }: RestoreScope,
   { rows, foreignKeys }: StoredObjectList,
 ): Promise<SchemaObjects> {
-  const options = await query(buildOptionsQuery(names));
   return {
     programs: [...foreignKeys, ...(await readStoredObjectDefinitions(query, rows))],
     grants: tables ? [] : (await query(buildRoutineGrantsQuery(names))).map(buildRoutineGrantStatement),
-    databases: options.map(({ name, charset, collation }) => ({
-      name: String(name),
-      charset: String(charset),
-      collation: String(collation),
-    })),
+    databases: await readDatabaseOptions(query, names),
   };
+}
+
+/** Omits the databases that do not exist. */
+export async function readDatabaseOptions(
+  query: SqlQueryFunction,
+  names: readonly string[],
+): Promise<DatabaseCharsetOptions[]> {
+  return (await query(buildOptionsQuery(names))).map(({ name, charset, collation }) => ({
+    name: String(name),
+    charset: String(charset),
+    collation: String(collation),
+  }));
 }
 
 /** Triggers and foreign keys belong to a table. They are dropped before it moves, and recreated afterwards. */

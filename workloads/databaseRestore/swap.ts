@@ -35,12 +35,13 @@ import {
   formatCharsetClause,
   isAttachedToTable,
   listStoredObjects,
+  readDatabaseOptions,
   readSchemaObjects,
 } from "./schemaObjects";
 import { findLinkedTables } from "./tableChecks";
 
 /** Kept short because client statements queue behind a waiting lock. */
-const LOCK_TIMEOUT_SECONDS = 3;
+const LIMIT_LOCK_WAITS_SQL = "SET SESSION lock_wait_timeout=3";
 const RETRY_DELAY_MS = 5_000;
 const MAX_ATTEMPTS = 12;
 const LOCK_WAIT_TIMEOUT = 1205;
@@ -55,6 +56,7 @@ export async function swapDatabases(
 ): Promise<readonly string[]> {
   const { id, newLiveSet } = request;
   await query(SWAP_SESSION_SETUP_SQL);
+  await query(LIMIT_LOCK_WAITS_SQL);
   const to = newLiveSet === "restored" ? SWAP_STATE.live : SWAP_STATE.staged;
   const found = await requireRecord(query, id);
   if (found.swapState !== to) await moveTablesWithRetries(query, request, found.record);
@@ -71,6 +73,7 @@ export async function abandonDatabaseSwap(
   found: DatabaseRestoreState,
 ): Promise<void> {
   await query(SWAP_SESSION_SETUP_SQL);
+  await query(LIMIT_LOCK_WAITS_SQL);
   const newLiveSet = found.swapState === SWAP_STATE.live ? "restored" : "former";
   // Once a swap has completed, only a revert can have been interrupted.
   const lastInUse = found.record.refused === undefined ? "former" : "restored";
@@ -144,7 +147,6 @@ async function tryMoveTables(
     ...(await readSchemaObjects(query, record, observed.objects)),
     tables: observed.liveTables,
   };
-  await createDatabases(query, request, record);
   const { locks, renames } = planTableRenames(observed.movedTables, request, record.names);
   const dropped = observed.droppedTables.map(quoteTableName);
   const [own, other] = [
@@ -155,7 +157,7 @@ async function tryMoveTables(
   let areDropped = false;
   let areMoved = false;
   try {
-    await query(`SET SESSION lock_wait_timeout=${LOCK_TIMEOUT_SECONDS}`);
+    await createDatabases(query, request, record);
     // Only the counters that move in the meantime then have to be raised while clients wait.
     await raiseIncomingCounters(query, request, record);
     await query(`LOCK TABLES ${allLocks.map((at) => `${at} WRITE`).join(", ")}`);
@@ -192,7 +194,9 @@ async function createDatabases(
 ): Promise<void> {
   for (const name of record.names) {
     const options = record[newLiveSet]?.databases.find((one) => one.name === name);
-    await query(`CREATE DATABASE IF NOT EXISTS ${quoteIdentifier(name)}${formatCharsetClause(options)}`);
+    // Even with IF NOT EXISTS, the statement waits for every writer in the database, and blocks its clients meanwhile.
+    if ((await readDatabaseOptions(query, [name])).length === 0)
+      await query(`CREATE DATABASE IF NOT EXISTS ${quoteIdentifier(name)}${formatCharsetClause(options)}`);
     for (const role of [newLiveSet, getOppositeDatabaseSet(newLiveSet)])
       await query(
         `CREATE DATABASE IF NOT EXISTS ${quoteIdentifier(buildStagingDatabaseName(id, role, name))}`,
@@ -217,8 +221,12 @@ async function recreateSchemaObjects(
     if (row["kind"] !== "TRIGGER")
       // An object that cannot be dropped blocks its replacement, and that failure is reported below.
       await ignoreRejection(query(buildDropObjectStatement(toStoredObjectName(row))));
-  for (const options of record.tables ? [] : incoming.databases)
-    await query(`ALTER DATABASE ${quoteIdentifier(options.name)}${formatCharsetClause(options)}`);
+  for (const options of record.tables ? [] : incoming.databases) {
+    // ALTER DATABASE locks the whole database, even if it changes nothing.
+    const [current] = await readDatabaseOptions(query, [options.name]);
+    if (current?.collation !== options.collation)
+      await query(`ALTER DATABASE ${quoteIdentifier(options.name)}${formatCharsetClause(options)}`);
+  }
   const missing = incoming.programs.filter((one) => !isAttachedToTable(one) || !present.has(getKey(one)));
   const refused = [
     ...(await createStoredObjects(query, missing)),

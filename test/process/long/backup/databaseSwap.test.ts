@@ -135,6 +135,25 @@ test("the swap waits for open transactions without blocking other sessions for l
   await swapIn("former");
 }, 120_000);
 
+test("the swap gives up its lock request while a write transaction stays open", async () => {
+  const timedOut: string[] = [];
+  await inSession(async (writer) => {
+    await writer("START TRANSACTION");
+    await writer("INSERT INTO shop.later VALUES (1)");
+    await inSession((execute) => {
+      const rollBackOnTimeout: SqlQueryFunction = (statement) =>
+        execute(statement).catch(async (error: { readonly errno?: number }) => {
+          if (error.errno === 1205) timedOut.push(statement);
+          await writer("ROLLBACK");
+          throw error;
+        });
+      return swapDatabases(rollBackOnTimeout, { id: ID, newLiveSet: "restored" });
+    });
+  });
+  expect(timedOut).toEqual([expect.stringMatching(/^LOCK TABLES/)]);
+  await swapIn("former");
+}, 120_000);
+
 test("the swap is rejected when another database has gained a foreign key into it", async () => {
   await run(
     "CREATE DATABASE other",
