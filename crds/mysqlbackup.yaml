@@ -263,6 +263,10 @@ spec:
                 source: { type: string, maxLength: 64, description: "Instance that was backed up, such as shop-2." }
                 sourceUuid: { type: string, maxLength: 64, description: "Server UUID of that instance when the backup started." }
                 failures: { type: integer, format: int32, description: "Number of failed attempts." }
+                interruptions:
+                  type: integer
+                  format: int32
+                  description: "Number of failed attempts that other work on the cluster interrupted. They do not count towards the cluster's backup.job.retries."
                 retryAt: { type: string, format: date-time, description: "Time of the next attempt." }
                 startTime: { type: string, format: date-time, description: "Start time." }
                 dataTime: { type: string, format: date-time, description: "Approximate time of the data: when the copy of the instance was complete, or when the snapshot was requested. Verification and upload follow." }

@@ -109,6 +109,8 @@ export interface MySQLBackupStatus {
   readonly sourceUuid?: string;
   /** Number of failed attempts. */
   readonly failures?: number;
+  /** Number of failed attempts that other work on the cluster interrupted. They do not count towards the cluster's backup.job.retries. */
+  readonly interruptions?: number;
   /** Time of the next attempt. */
   readonly retryAt?: string;
   /** Start time. */

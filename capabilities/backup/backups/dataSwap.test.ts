@@ -77,15 +77,15 @@ describe("backups during an in-place restore", () => {
     harness.createBackup("during");
     await harness.reconcile();
     harness.startJobs();
-    await closeForSwap();
     expect(harness.backup("during")?.status?.source).toBe("shop-1");
+    await closeForSwap();
     await harness.reconcile();
-    expect(harness.describeBackup("during")).toBe(
-      "Failed: MySQLRestore back replaced the cluster's data during the backup.",
+    expect(harness.describeBackup("during")).toContain(
+      "Pending: Attempt 1 failed: MySQLRestore back replaced the cluster's data during the backup.",
     );
   });
 
-  test("a copy that continues across the swap fails, because its contents are unknown", async () => {
+  test("a copy that continues across the swap is retried under the new cluster ID, because its contents are unknown", async () => {
     harness.createBackup("during");
     await harness.reconcile();
     harness.startJobs();
@@ -93,9 +93,13 @@ describe("backups during an in-place restore", () => {
     await completeSwap();
     harness.openMembers("shop-1");
     await harness.reconcile();
-    expect(harness.describeBackup("during")).toBe(
-      "Failed: MySQLRestore back replaced the cluster's data during the backup.",
+    expect(harness.describeBackup("during")).toContain(
+      "Pending: Attempt 1 failed: MySQLRestore back replaced the cluster's data during the backup.",
     );
+    harness.kube.collectGarbage();
+    harness.nowMs += 60_000;
+    await harness.reconcileTimes(2);
+    expect(backupClusterId("during")).toBe(clusterId());
   });
 
   test("a backup whose pod is still pending moves to a path under the new cluster ID", async () => {

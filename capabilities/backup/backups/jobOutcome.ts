@@ -68,13 +68,11 @@ export function needsSource({
   return status?.snapshot === undefined && ["starting", "copying"].includes(step ?? "starting");
 }
 
-/**
- * Whether other work on the cluster may have caused the failure, so that another attempt is likely to succeed. After
- * a data swap, the data that was to be backed up is no longer there.
- */
+/** Whether other work on the cluster may have caused the failure, so that another attempt is likely to succeed. */
 export function wasBackupInterrupted(observation: BackupJobObservation): boolean {
   const { backup, cluster, instances, currentIdentity } = observation;
-  if (!needsSource(observation) || describeDataSwapInterruption(backup, currentIdentity)) return false;
+  if (describeDataSwapInterruption(backup, currentIdentity)) return true;
+  if (!needsSource(observation)) return false;
   if (isStopRequested(cluster) || describeLostSource(observation)) return true;
   const source = instances?.find(({ name }) => name === backup.status?.source);
   return source !== undefined && (source.pod?.terminating === true || source.member?.mysqld !== "running");

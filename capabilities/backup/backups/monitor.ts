@@ -178,15 +178,28 @@ async function abandonAttempt(
   await deletePartialData(context, backup);
   if (backup.status?.snapshot !== undefined)
     await deleteBackupSnapshot(store.kube, backup, cluster.metadata.namespace);
-  const { retries = 0 } = cluster.spec.backup?.job ?? {};
-  const limit = retries + (wasInterrupted ? RETRIES_AFTER_INTERRUPTION : 0);
-  if (reason === "Error" && (backup.status?.failures ?? 0) < limit) {
-    const status = buildBackupRetryStatus(backup, message, store.now);
+  const status = reason === "Error" && decideRetry(context, backup, message, wasInterrupted);
+  if (status) {
     await writeRecordStatus(store, backup, status);
     await emitRecordEvent(store, backup, "Failed", getStatusMessage(status));
     return { kind: "ended" };
   }
   return finishBackup(context, backup, buildFailedBackupStatus(backup, { reason, message }, store.now));
+}
+
+/** Returns the status for another attempt, or undefined if no retry is left. */
+function decideRetry(
+  { store, cluster }: BackupMonitorContext,
+  backup: MySQLBackup,
+  message: string,
+  wasInterrupted: boolean,
+): MySQLBackup["status"] {
+  const { retries = 0 } = cluster.spec.backup?.job ?? {};
+  const { failures = 0, interruptions = 0 } = backup.status ?? {};
+  const status = buildBackupRetryStatus(backup, message, store.now);
+  if (wasInterrupted && interruptions < RETRIES_AFTER_INTERRUPTION)
+    return { ...status, interruptions: interruptions + 1 };
+  return failures - interruptions < retries ? status : undefined;
 }
 
 /** Each attempt has its own partial data, so each needs its own cleanup Job. */

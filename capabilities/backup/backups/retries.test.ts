@@ -15,10 +15,11 @@ beforeEach(async () => {
 const JOB = "nightly-00000001";
 const status = () => harness.backup("nightly")?.status;
 
-async function fail(): Promise<void> {
+async function fail(isInterrupted = false): Promise<void> {
   harness.kube.collectGarbage();
   harness.startJobs();
   await harness.reconcile();
+  if (isInterrupted) harness.agents.updateMember(status()?.source ?? "", { mysqld: "down" });
   harness.finishJob(JOB, { error: "s3: access denied." }, 1);
   await harness.reconcile();
 }
@@ -58,4 +59,18 @@ test("does not retry a backup that exceeded its deadline", async () => {
   harness.nowMs += 3_600_000;
   await harness.reconcile();
   expect(harness.describeBackup("nightly")).toBe("Failed: The backup exceeded its deadline.");
+});
+
+test.each([
+  [2, 5],
+  [8, 8],
+])("a backup whose first %i attempts are interrupted gets %i attempts", async (interruptions, attempts) => {
+  for (let attempt = 0; attempt < attempts; attempt += 1) {
+    expect(status()?.phase).toBe("Pending");
+    await fail(attempt < interruptions);
+    harness.simulateHealthyMembers();
+    harness.nowMs = Math.max(harness.nowMs, Date.parse(status()?.retryAt ?? ""));
+    await harness.reconcile();
+  }
+  expect(harness.describeBackup("nightly")).toBe("Failed: s3: access denied.");
 });
