@@ -104,7 +104,7 @@ spec:
                   fieldPath: .conclude
                   messageExpression: >-
                     'spec.conclude: cannot be changed once it is set; got ' + oldSelf.conclude + ' -> ' +
-                    (has(self.conclude) ? self.conclude : 'nothing') + '. Revert the change.'
+                    (has(self.conclude) ? self.conclude : 'nothing') + '. Keep the original value.'
                 - rule: has(self.followed) == has(oldSelf.followed) && (!has(self.followed) || self.followed == oldSelf.followed)
                   fieldPath: .followed
                   message: "spec.followed: cannot be changed after creation. Create a new MySQLRestore."
@@ -304,7 +304,7 @@ spec:
                   description: Identity and progress of the most recent data directory swap.
                   properties:
                     clusterId: { type: string, maxLength: 36, description: "Cluster ID after the swap." }
-                    closedTime: { type: string, format: date-time, description: "Time at which the cluster stopped accepting clients for the swap." }
+                    closedTime: { type: string, format: date-time, description: "Time at which the cluster stopped accepting clients for the swap, or at which the cleanup of restored databases began." }
                     orderedTime: { type: string, format: date-time, description: "Time at which the instance was instructed to start the swap." }
                     committedTime: { type: string, format: date-time, description: "Time by which the cluster had adopted the new ID. Deleting the MySQLRestore no longer cancels the swap." }
                     failure: { type: string, maxLength: 4096, description: "Reason why the restored data is being discarded." }

@@ -66,6 +66,7 @@ export const EVENT_TYPE_BY_REASON = {
   SourceVolumeDeleted: "Warning",
   Accepted: "Normal",
   Reverted: "Normal",
+  Cancelled: "Normal",
 } as const satisfies Record<string, "Normal" | "Warning">;
 
 export type EventReason = keyof typeof EVENT_TYPE_BY_REASON;

@@ -103,7 +103,14 @@ function findHold(context: ReconcileContext, operation: DefaultedOperation): str
   const [volumeWait] = listUnfinishedRebuildTargets(operation).flatMap(
     (name) => findWait(context, "volumeRemoval", name) ?? [],
   );
-  return findWait(context, isStart(operation) ? "start" : "nextOperation") ?? volumeWait;
+  const warning =
+    context.observed.inPlaceRestore?.conclusion === "accept"
+      ? ""
+      : ". A data swap or revert makes that instance the primary, and this rebuild then fails";
+  return (
+    findWait(context, isStart(operation) ? "start" : "nextOperation") ??
+    (volumeWait && `${volumeWait}${warning}`)
+  );
 }
 
 function observeHeldOperations(held: readonly DefaultedOperation[]): Partial<ObservedClusterState> {

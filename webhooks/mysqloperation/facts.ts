@@ -4,6 +4,7 @@ import { getClusterNamespace } from "../../api/kinds/object";
 import { listDeclaredMembers, type DeclaredMember } from "../../api/kinds/members";
 import type { MySQLCluster, MySQLClusterStatus } from "../../api/kinds/mysqlcluster";
 import type { MySQLOperation } from "../../api/kinds/mysqloperation";
+import type { MySQLRestore } from "../../api/kinds/mysqlrestore";
 import { rejectField, type ValidationProblem } from "../../api/kinds/problem";
 import type { AdmissionChange, AdmissionRule } from "../common/admission";
 import { readReferencedCluster } from "../common/cluster";
@@ -13,6 +14,8 @@ export interface OperationAdmissionFacts {
   readonly cluster?: LookupResult<MySQLCluster>;
   /** Names of the unfinished operations on the same cluster, oldest first. */
   readonly unfinishedOperations?: readonly string[];
+  /** Name of the unconcluded restore that uses the volume of an instance to rebuild. */
+  readonly blockingRestore?: string;
 }
 
 export type OperationAdmissionChange = AdmissionChange<MySQLOperation, OperationAdmissionFacts>;
@@ -25,10 +28,19 @@ export async function readOperationAdmissionFacts(
   { next }: Pick<OperationAdmissionChange, "next">,
   reader: AdmissionReader,
 ): Promise<OperationAdmissionFacts> {
-  const [cluster, all] = await Promise.all([
+  const [cluster, all, restores] = await Promise.all([
     readReferencedCluster(next, reader) as Promise<LookupResult<MySQLCluster>>,
     reader.list<MySQLOperation>("MySQLOperation", next.metadata.namespace, next.spec.cluster),
+    next.spec.rebuild &&
+      reader.list<MySQLRestore>("MySQLRestore", next.metadata.namespace, next.spec.cluster),
   ]);
+  const blockingRestore = restores
+    ?.filter(
+      (one) =>
+        one.spec.cluster === next.spec.cluster && getClusterNamespace(one) === getClusterNamespace(next),
+    )
+    .filter(({ spec, status }) => status?.endTime === undefined && spec.conclude !== "accept")
+    .find(({ status }) => next.spec.rebuild?.instances.includes(status?.instance ?? ""))?.metadata.name;
   const open = (all ?? [])
     .filter((one) => one.spec.cluster === next.spec.cluster && one.metadata.name !== next.metadata.name)
     .filter((one) => getClusterNamespace(one) === getClusterNamespace(next))
@@ -39,7 +51,7 @@ export async function readOperationAdmissionFacts(
       (a, b) =>
         Date.parse(a.metadata.creationTimestamp ?? "") - Date.parse(b.metadata.creationTimestamp ?? ""),
     );
-  return { cluster, unfinishedOperations: open.map(({ metadata }) => metadata.name) };
+  return { cluster, blockingRestore, unfinishedOperations: open.map(({ metadata }) => metadata.name) };
 }
 
 export type ClusterStatusMember = NonNullable<MySQLClusterStatus["members"]>[number];

@@ -365,6 +365,17 @@ describe("accepts and describes", () => {
     ]);
   });
 
+  test.each([
+    [{ instance: "shop-2" }, true],
+    [{ instance: "shop-0" }, false],
+    [{ instance: "shop-2", endTime: "2026-11-21T12:00:00Z" }, false],
+  ])("a rebuild of shop-2 names a restore with status %j: %s", async (status, expected) => {
+    const restore = { ...buildStop("back"), kind: "MySQLRestore", spec: { cluster: "shop" }, status };
+    const next = { ...buildStop("act"), spec: { cluster: "shop", ...rebuild("shop-2") } };
+    const lines = await admit(next, { reader: createFakeReader(buildRetailCluster(), restore) });
+    expect(lines.join().includes("waits for MySQLRestore back to be accepted")).toBe(expected);
+  });
+
   test("an operation on a cluster that does not exist yet", async () => {
     const next = buildStop();
     expect(await admit(next, { reader: createFakeReader() })).toEqual([

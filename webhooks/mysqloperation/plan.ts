@@ -20,16 +20,25 @@ export function describeOperationPlan({
   }
   const known = getClusterWithMembers(facts);
   const lines = (known && RULES_BY_OPERATION_TYPE[type]?.describePlan?.(next, known)) ?? [];
+  const queueLines = describeQueue(type, facts);
+  const backupLines = describeEffectOnBackups(classifyDisruption(next), facts.cluster?.spec);
+  return [...queueLines, ...lines, ...backupLines, ...describeWindow(next, facts)].map((line) =>
+    createPlanEntry(path, line),
+  );
+}
+
+function describeQueue(type: string, facts: OperationAdmissionChange["facts"]): string[] {
   const [first] = facts.unfinishedOperations ?? [];
   const exception = ["unfence", "failover", "rebuild"].includes(type) ? ", unless it restores service" : "";
   const queueLines =
     first === undefined
       ? []
       : [`queue: this operation waits for MySQLOperation ${first} to finish${exception}`];
-  const backupLines = describeEffectOnBackups(classifyDisruption(next), facts.cluster?.spec);
-  return [...queueLines, ...lines, ...backupLines, ...describeWindow(next, facts)].map((line) =>
-    createPlanEntry(path, line),
-  );
+  if (facts.blockingRestore !== undefined)
+    queueLines.push(
+      `queue: this operation waits for MySQLRestore ${facts.blockingRestore} to be accepted, and fails after a revert`,
+    );
+  return queueLines;
 }
 
 function classifyDisruption({ spec: { type, force } }: MySQLOperation): BackupDisruption | undefined {

@@ -4,6 +4,7 @@ import {
   SAMPLE_NOW_MS,
   sampleFollowerRole,
   sampleHeartbeat,
+  sampleLeaderRole,
   sampleRaftState,
   summariseRaftActions,
 } from "../../../test/samples/raft";
@@ -39,4 +40,9 @@ test("a member that has swapped its data starts no election before the commit", 
   const durable = { ...state.durable, clusterId: "pending", formerClusterIds: [RAFT_CLUSTER_ID] };
   expect(passElectionTimeout({ ...state, durable })[0].role.role).toBe("preCandidate");
   expect(passElectionTimeout(closeForSwap({ ...state, durable }))[0].role.role).toBe("follower");
+});
+
+test("a leader gives the restore as its reason for closing", () => {
+  const { role } = closeForSwap({ ...sampleRaftState(), role: sampleLeaderRole() });
+  expect(role).toMatchObject({ phase: "quiescing", reason: "a MySQLRestore is swapping the data" });
 });

@@ -447,7 +447,11 @@ export function sendPendingTimeoutNow(state: RaftState): RaftStepResult {
 export function onClusterStopping(state: RaftState, input: RaftStepInput): RaftStepResult {
   const { role } = state;
   if (role.role !== "leader" || role.phase !== "open") return withoutActions(state);
-  return quiesce(cancelSwitchoverPreparation(state), undefined, "the cluster is being stopped", input);
+  const reason =
+    state.intent?.isSwapPending === true
+      ? "a MySQLRestore is swapping the data"
+      : "the cluster is being stopped";
+  return quiesce(cancelSwitchoverPreparation(state), undefined, reason, input);
 }
 
 /** The pod is terminating. A leader switches over first. */

@@ -225,6 +225,7 @@ function describeReadiness({ catchingUp, offline }: MemberPhaseDetails): string 
 
 function describeLeaderless(state: RaftState): string {
   const { durable, intent } = state;
+  if (intent?.isSwapPending === true) return "the cluster has no primary while a MySQLRestore swaps its data";
   if (intent?.stopped === true)
     return "the cluster is stopped and has no primary; waiting for the pod to terminate";
   if (state.health.isApplierStopped === true)

@@ -47,7 +47,7 @@ export interface BootstrapJobPlan extends VolumeFilling {
 /** A wait with the reason BackupInProgress ends without user action, so it never stalls the cluster. */
 export type BootstrapPlanLookup =
   | BootstrapJobPlan
-  | { readonly waitsFor: string; readonly reason?: "BackupInProgress" }
+  | { readonly waitsFor: string; readonly reason?: "BackupInProgress" | "BackupMissing" }
   | { readonly failure: string };
 
 type FirstVolumeFacts = Partial<ObservedClusterState>;

@@ -49,7 +49,7 @@ export interface ResolvedRestoreSource {
 
 export type RestoreSourceLookup =
   | ResolvedRestoreSource
-  | { readonly waitsFor: string; readonly reason?: "BackupInProgress" }
+  | { readonly waitsFor: string; readonly reason?: "BackupInProgress" | "BackupMissing" }
   | { readonly failure: string };
 
 interface LookupScope {
@@ -80,7 +80,7 @@ async function resolveFromBackupObject(
   const { name } = named;
   const ref = { apiVersion: API_VERSION, kind: MYSQLBACKUP_KIND, ...named };
   const backup = await kube.get<MySQLBackup & KubeObject>(ref);
-  if (!backup) return { waitsFor: `MySQLBackup ${name}, which does not exist` };
+  if (!backup) return { waitsFor: `MySQLBackup ${name}, which does not exist`, reason: "BackupMissing" };
   const { clusterNamespace = named.namespace } = backup.spec;
   // The backup's store refers to Secrets in its own cluster's namespace.
   if (clusterNamespace !== jobNamespace)

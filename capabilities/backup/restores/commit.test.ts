@@ -47,7 +47,7 @@ describe.each<[string, () => Promise<unknown>]>([
     expect([readAnnotation(ANNOTATION.revokedClusterIds), harness.isClosed()]).toEqual([swapId, true]);
     await harness.reconcile();
     expect([readAnnotation(ANNOTATION.clusterId), harness.isClosed()]).toEqual([originalId, false]);
-    expect(harness.events("Reverted").join()).toContain("No data swap was committed");
+    expect(harness.events("Cancelled").join()).toContain("No data swap was committed");
   });
 
   test("a swap whose restore has vanished is revoked", async () => {
@@ -97,7 +97,7 @@ test("deleting the restore after the commit completes the swap and says where th
 test.each([
   [
     0,
-    "Accepted",
+    "Cancelled",
     "The restored data is in use. The pre-restore data remains on shop-1 in /data/restore/former",
   ],
   [

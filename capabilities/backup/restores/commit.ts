@@ -36,7 +36,7 @@ export async function revokeDataSwap(context: ReconcileContext, pendingId: strin
   const { resourceVersion } = cluster.metadata;
   await kube.patch(toObjectRef(cluster), { metadata: { resourceVersion, annotations } });
   const message = `Abandoned an uncommitted data swap and revoked its cluster ID ${pendingId}. The cluster keeps the data from before the swap.`;
-  await recordKubeEvents(context, cluster, [{ reason: "Reverted", message }], now);
+  await recordKubeEvents(context, cluster, [{ reason: "Cancelled", message }], now);
 }
 
 /** Revokes a swap for which members are still closed, although its MySQLRestore has ended, gone or moved on. */

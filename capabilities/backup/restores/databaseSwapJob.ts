@@ -40,6 +40,9 @@ const STEP_DESCRIPTIONS: Readonly<Record<Step, string>> = {
   giveUp: "drop the restored databases",
 };
 
+const LOCK_ADVICE =
+  ". Open transactions on their tables delay the swap, and this message names the connections if the Job gives up. To cancel the swap, delete this MySQLRestore";
+
 const NO_STORE = { location: {} };
 
 const getStepJobRef = (
@@ -130,6 +133,7 @@ async function checkDatabaseSwapStep(
     return { kind: "failed", cause: jobState.cause };
   }
   if (jobState.kind === "waiting") await ensureJobDependencies(kube, job, jobRef);
-  const why = jobState.kind === "waiting" ? `. The Job is waiting for ${jobState.cause}` : "";
+  const advice = step === SWAP_STEP.swapIn || step === SWAP_STEP.revert ? LOCK_ADVICE : "";
+  const why = jobState.kind === "waiting" ? `. The Job is waiting for ${jobState.cause}` : advice;
   return { kind: "inProgress", waitsFor: `Job ${jobRef.name} to ${STEP_DESCRIPTIONS[step]}${why}` };
 }

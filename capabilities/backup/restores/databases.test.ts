@@ -221,9 +221,10 @@ test("removes the restore's account when the cluster is deleted", async () => {
 });
 
 test.each([
-  ["swap", {}, "Reverted", "No data swap was committed"],
+  ["swap", {}, "Cancelled", "No data swap was committed"],
   ["swap", { live: true }, "Accepted", "The restored data is in use"],
-  ["revert", { live: true }, "Accepted", "The restored data is in use"],
+  ["revert", { live: true }, "Cancelled", "the empty databases whose names contain 00000001"],
+  ["revert", { live: true }, "Cancelled", "cancelled its revert. The restored data is in use"],
   ["revert", {}, "Reverted", "The revert was committed"],
 ] as const)(
   "deletion ends a waiting %s, and reports the result %j",
@@ -236,6 +237,8 @@ test.each([
       await markUsersReady();
     }
     harness.startJobs();
+    await harness.reconcile();
+    expect(harness.describeRestore("back")).toMatch(/Open transactions .* delete this MySQLRestore/);
     harness.changeRestore("back", {}, new Date(harness.nowMs).toISOString());
     await harness.reconcile();
     expect(jobs()).toEqual(["giveup-back-00000001"]);
@@ -253,4 +256,39 @@ test("the next restore waits until the swap of a deleted one has been cancelled"
   expect(harness.describeRestore("again")).toMatch(/^Pending: Waiting for the cleanup of .* back/);
   await finishJob({ refused: [] });
   expect(harness.describeRestore("again")).toMatch(/^Preparing/);
+});
+
+test.each(["paused", "stopped"])(
+  "a restore deleted on a %s cluster runs its cleanup Job afterwards, however late",
+  async (field) => {
+    await loadDatabases();
+    harness.applySpec({ backup: SAMPLE_BACKUP_STORES, [field]: true });
+    harness.changeRestore("back", {}, new Date(harness.nowMs).toISOString());
+    await harness.reconcile();
+    expect(jobs()).toEqual([]);
+    expect(harness.describeRestore("back")).toMatch(/Waiting for cluster shop to be .* triggers/);
+    harness.nowMs += 3_600_000;
+    harness.applySpec({ backup: SAMPLE_BACKUP_STORES });
+    await harness.reconcileTimes(2);
+    expect(harness.describeRestore("back")).toContain("Cleaning up");
+    expect(jobs()).toEqual(["giveup-back-00000001"]);
+    await finishJob({ refused: [] });
+    expect([harness.getRestore("back"), jobs(), users()]).toEqual([undefined, [], []]);
+  },
+);
+
+test("a pause restarts the time limit of a deleted restore's cleanup", async () => {
+  await loadDatabases();
+  harness.changeRestore("back", {}, new Date(harness.nowMs).toISOString());
+  await harness.reconcile();
+  for (const paused of [true, false]) {
+    harness.nowMs += 3_600_000;
+    harness.applySpec({ backup: SAMPLE_BACKUP_STORES, paused });
+    await harness.reconcile();
+  }
+  expect(harness.describeRestore("back")).toContain("Cleaning up");
+  harness.nowMs += 3_600_000;
+  await harness.reconcile();
+  expect(harness.getRestore("back")).toBeUndefined();
+  expect(harness.events("Failed").join()).toContain("triggers");
 });

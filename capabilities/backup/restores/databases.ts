@@ -28,6 +28,7 @@ import { ensureFullStop } from "../jobs/progress";
 import { findScratchStorageClass, buildScratchVolume } from "../jobs/scratch";
 import { emitRecordEvent, writeRecordStatus } from "../../core/records/store";
 import type { ReconcileContext } from "../../core/reconciler/context";
+import { findWait } from "../../core/status/findWait";
 import { runDatabaseSwapStep, removeDatabaseSwapJob, stopDatabaseSwapJobs } from "./databaseSwapJob";
 import {
   emitRestoreWarnings,
@@ -53,6 +54,8 @@ import {
   buildAbandonedDatabaseRestoreStatus,
   buildPreparedRestoreStatus,
   buildRestoreRetryStatus,
+  buildCleanupStatus,
+  buildWaitingRestoreStatus,
 } from "./status";
 import { RESTORE_UNRESPONSIVE_TIMEOUT_MS } from "./swap";
 
@@ -255,14 +258,20 @@ const isOverdue = ({ now }: ReconcileContext, since: string | undefined): boolea
  */
 export async function cleanUpDeletedDatabaseRestore(
   { context, store }: RestoreContext,
-  restore: MySQLRestore,
+  stored: MySQLRestore,
 ): Promise<void> {
+  const isNeeded = needsCleanupJob(stored);
+  const wait = findWait(context, "restore");
+  if (isNeeded && wait !== undefined) return postponeCleanupJob({ context, store }, stored, wait);
+  const restore = isNeeded
+    ? await writeRecordStatus(store, stored, buildCleanupStatus(stored, context.now))
+    : stored;
   const release = async (live: LiveData): Promise<void> => {
     await deleteRestoreUser(context, restore);
     await releaseDeletedRestore(store, restore, live);
   };
   const inferred = inferLiveData(restore, context.clusterId);
-  if (inferred === "restored" || !isRestoreInProgress(restore)) return release(inferred);
+  if (!isNeeded) return release(inferred);
   await stopDatabaseSwapJobs(context, restore);
   await removeRestoreJob(context, restore);
   const progress = await runDatabaseSwapStep(context, restore, SWAP_STEP.abandon);
@@ -271,7 +280,37 @@ export async function cleanUpDeletedDatabaseRestore(
     if (progress.isLive) return release("restored");
     return release(restore.spec.conclude === "revert" ? "reverted" : "previous");
   }
-  if (!isOverdue(context, restore.metadata.deletionTimestamp)) return;
+  if (!isOverdue(context, restore.status?.swap?.closedTime)) return;
   if (inferred === "previous") await emitRecordEvent(store, restore, "Failed", describeLeftovers(restore));
   await release(inferred);
+}
+
+/** Whether deleting the restore can leave loaded databases or an interrupted swap behind. */
+export const needsCleanupJob = (restore: MySQLRestore): boolean =>
+  isDatabaseRestore(restore) &&
+  isRestoreInProgress(restore) &&
+  inferLiveData(restore, undefined) !== "restored";
+
+/** Stops a deleted restore's Jobs, and keeps the object until its cluster can run the cleanup Job. */
+export async function postponeCleanupJob(
+  {
+    context,
+    store,
+  }: {
+    readonly context: Pick<ReconcileContext, "kube" | "name" | "namespace">;
+    readonly store: RestoreRecordStore;
+  },
+  restore: MySQLRestore,
+  waitsFor: string,
+): Promise<void> {
+  await stopDatabaseSwapJobs(context, restore);
+  await removeRestoreJob(context, restore);
+  const risk =
+    inferLiveData(restore, undefined) === "unknown"
+      ? ". Until then, triggers, views and routines may be missing"
+      : "";
+  const wait = `${waitsFor}, so that a Job can clean up after this deleted restore${risk}`;
+  // Without `swap`, the cleanup's time limit starts again afterwards.
+  const { swap: _swap, ...status } = buildWaitingRestoreStatus(restore, wait, store.now);
+  await writeRecordStatus(store, restore, status);
 }

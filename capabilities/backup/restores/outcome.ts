@@ -43,12 +43,12 @@ function describeRemainingDatabases(restore: MySQLRestore, live: LiveData): stri
   const former = listPreRestoreDatabases(restore).join(", ");
   if (live === "reverted") return "The revert was committed, so the pre-restore data is in use.";
   if (live === "unknown")
-    return `The restored data is in use only if table porpoise.restore_${id}_served exists, and the pre-restore data is then in ${former}. Otherwise, drop the databases whose names contain ${id}.`;
+    return `The restored data is in use only if table porpoise.restore_${id}_served exists, and the pre-restore data is then in ${former}. Otherwise, drop the databases whose names contain ${id}. An interrupted swap can leave triggers, views and routines missing, so check them first.`;
   if (restore.spec.into !== undefined)
     return `Porpoise has kept ${describeRestoredCopies(restore.spec)}. You can drop the empty databases whose names contain ${id}.`;
   if (restore.spec.conclude === "accept")
     return `The restored data is in use. Remove what remains of ${former} with DROP DATABASE.`;
-  return `The restored data is in use. The pre-restore data remains in ${former}. Copy back the rows that you need, then remove it with DROP DATABASE.`;
+  return `The restored data is in use. The pre-restore data remains in ${former}. Copy back the rows that you need, then remove it and the empty databases whose names contain ${id} with DROP DATABASE.`;
 }
 
 /** Returns the databases that hold the pre-restore data after a restore of individual databases or tables. */

@@ -158,7 +158,7 @@ async function monitorJob(
 }
 
 export const removeRestoreJob = (
-  { kube, namespace }: ReconcileContext,
+  { kube, namespace }: Pick<ReconcileContext, "kube" | "namespace">,
   restore: MySQLRestore,
 ): Promise<void> => removeJob(kube, getRestoreJobRef(restore, namespace));
 

@@ -87,11 +87,17 @@ export async function reconcileRestores(
   const all = await readOpenRecords(store);
   for (const restore of all.filter(isRestoreAwaitingCleanup))
     await cleanUpDeletedRestore({ context, store, dependencies }, restore);
-  const open = all.filter((one) => !isRestoreAwaitingCleanup(one));
+  const open: MySQLRestore[] = [];
+  for (const restore of all.filter((one) => !isRestoreAwaitingCleanup(one))) {
+    const missing = await describeMissingBackup({ context, store, dependencies }, restore);
+    if (missing === undefined) open.push(restore);
+    else await recordRestoreWait(store, restore, missing);
+  }
   const first = open.find(isRestoreInProgress) ?? open[0];
   if (!first) return {};
   // A deleted restore can still change the data until its cleanup has ended.
-  const deleted = open.length < all.length && (await readOpenRecords(store)).find(isRestoreAwaitingCleanup);
+  const deleted =
+    all.some(isRestoreAwaitingCleanup) && (await readOpenRecords(store)).find(isRestoreAwaitingCleanup);
   if (deleted && !isRestoreInProgress(first)) {
     const waitsFor = `the cleanup of the deleted MySQLRestore ${deleted.metadata.name}`;
     for (const restore of open) await recordRestoreWait(store, restore, waitsFor);
@@ -113,6 +119,20 @@ interface RestoreContext {
   readonly store: RestoreRecordStore;
   readonly dependencies: RestoreReconcilerDependencies;
   readonly swapObservation?: SwapObservation;
+}
+
+/** A valid restore whose MySQLBackup does not exist stays out of the queue, so that a mistyped name delays nothing. */
+async function describeMissingBackup(
+  { context, dependencies }: RestoreContext,
+  restore: MySQLRestore,
+): Promise<string | undefined> {
+  if (isRestoreInProgress(restore) || restore.spec.backup === undefined) return undefined;
+  if (formatAdmissionDenial(dependencies.validate(restore, context.cluster)) !== undefined) return undefined;
+  // A failed lookup must not stop a running restore. It is repeated when this restore's turn comes.
+  const source = await resolveRestoreData(context, restore).catch(() => undefined);
+  return source && "waitsFor" in source && source.reason === "BackupMissing"
+    ? `${source.waitsFor}. The restore starts once a backup of that name succeeds. If the name is wrong, delete this MySQLRestore`
+    : undefined;
 }
 
 async function advanceRestore(work: RestoreContext, restore: MySQLRestore): Promise<void> {

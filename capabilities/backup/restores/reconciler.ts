@@ -17,7 +17,7 @@ import { REQUEUE_BUSY_MS, REQUEUE_BLOCKED_MS } from "../../core/reconciler/reque
 import { ANNOTATION } from "../../../api/kinds/labels";
 import { stopDatabaseSwapJobs } from "./databaseSwapJob";
 import { describeRemainingData, inferLiveData, type LiveData } from "./outcome";
-import { isDatabaseRestore } from "./databases";
+import { isDatabaseRestore, needsCleanupJob, postponeCleanupJob } from "./databases";
 import { finishRestore, recordRestoreWait, releaseDeletedRestore } from "./report";
 import {
   getConclusion,
@@ -76,7 +76,7 @@ export const createRestoreReconciler = (dependencies: RestoreReconcilerDependenc
   onSuspended: (suspended, controller) => handleSuspendedCluster(dependencies, suspended, controller),
 });
 
-/** While the cluster is not being reconciled, started restores pause and deleted ones are released. */
+/** While the cluster is not being reconciled, started restores pause. Deleted ones are released unless they need a Job. */
 async function handleSuspendedCluster(
   { openRecords }: RestoreReconcilerDependencies,
   suspended: SuspendedCluster,
@@ -84,25 +84,31 @@ async function handleSuspendedCluster(
 ): Promise<number | undefined> {
   const store = getRecordStore(controller, openRecords, suspended);
   if (!store) return undefined;
-  const { key, cluster, waitsFor } = suspended;
-  const { kube } = controller;
+  for (const restore of await readOpenRecords(store)) await handleSuspendedRestore(store, suspended, restore);
+  return suspended.waitsFor === undefined ? undefined : REQUEUE_BLOCKED_MS;
+}
+
+async function handleSuspendedRestore(
+  store: RestoreRecordStore,
+  { key, cluster, waitsFor }: SuspendedCluster,
+  restore: MySQLRestore,
+): Promise<void> {
   const [namespace = "", name = ""] = key.split("/");
-  const clusterId = cluster?.metadata.annotations?.[ANNOTATION.clusterId];
-  const isGone = (restore: MySQLRestore): boolean =>
-    waitsFor === undefined || (!cluster && isRestoreInProgress(restore));
-  for (const restore of await readOpenRecords(store)) {
-    if (isDatabaseRestore(restore) && (isRestoreAwaitingCleanup(restore) || isGone(restore))) {
-      await stopDatabaseSwapJobs({ kube, name, namespace }, restore);
-      await deleteRestoreUser({ kube, namespace }, restore);
-    }
-    const live = inferLiveData(restore, clusterId);
-    const message = `Cluster ${name} was deleted.${describeRetainedVolumes(restore, live)}`;
-    if (isRestoreAwaitingCleanup(restore)) await releaseDeletedRestore(store, restore, live);
-    else if (isGone(restore))
-      await finishRestore(store, restore, { phase: "Failed", reason: "ClusterMissing", message });
-    else await recordRestoreWait(store, restore, `${waitsFor ?? ""}${describeWriteOutage(restore)}`);
+  const context = { kube: store.kube, name, namespace };
+  const isDeleted = isRestoreAwaitingCleanup(restore);
+  const isGone = waitsFor === undefined || (!cluster && isRestoreInProgress(restore));
+  if (!isGone) {
+    if (!isDeleted) return recordRestoreWait(store, restore, `${waitsFor}${describeWriteOutage(restore)}`);
+    if (needsCleanupJob(restore)) return postponeCleanupJob({ context, store }, restore, waitsFor);
   }
-  return waitsFor === undefined ? undefined : REQUEUE_BLOCKED_MS;
+  if (isDatabaseRestore(restore)) {
+    await stopDatabaseSwapJobs(context, restore);
+    await deleteRestoreUser(context, restore);
+  }
+  const live = inferLiveData(restore, cluster?.metadata.annotations?.[ANNOTATION.clusterId]);
+  if (isDeleted) return releaseDeletedRestore(store, restore, live);
+  const message = `Cluster ${name} was deleted.${describeRetainedVolumes(restore, live)}`;
+  return finishRestore(store, restore, { phase: "Failed", reason: "ClusterMissing", message });
 }
 
 const describeRetainedVolumes = (restore: MySQLRestore, live: LiveData): string =>

@@ -69,11 +69,13 @@ export async function releaseDeletedRestore(
   live: LiveData,
 ): Promise<void> {
   if (isRestoreInProgress(restore)) {
-    const message = `The MySQLRestore was deleted before it was concluded. ${describeRemainingData(restore, live)}`;
+    const isRevertCancelled = live === "restored" && restore.spec.conclude === "revert";
+    const detail = isRevertCancelled ? ", which cancelled its revert" : " before it finished";
+    const message = `The MySQLRestore was deleted${detail}. ${describeRemainingData(restore, live)}`;
     const reason = (
-      { restored: "Accepted", previous: "Reverted", reverted: "Reverted", unknown: "Failed" } as const
+      { restored: "Accepted", previous: "Cancelled", reverted: "Reverted", unknown: "Failed" } as const
     )[live];
-    await emitRecordEvent(store, restore, reason, message);
+    await emitRecordEvent(store, restore, isRevertCancelled ? "Cancelled" : reason, message);
   }
   await removeRecordFinalizer(store.kube, restore);
   const { namespace, name } = restore.metadata;

@@ -108,23 +108,34 @@ describe("preparing an in-place restore", () => {
     expect(harness.getRestore("back").status?.instance).toBe("shop-2");
   });
 
-  test("chooses the instance on the node to which a ReadWriteMany store is pinned", async () => {
-    const put = (kind: string, name: string, fields: object) =>
-      harness.kube.put({ apiVersion: "v1", kind, metadata: { name }, ...fields });
-    for (const pod of harness.kube.all<Pod>("Pod")) {
-      const { name } = pod.metadata;
-      harness.kube.update(pod, { spec: { nodeName: name } });
-      put("Node", name, { metadata: { name, labels: { host: name } } });
-    }
-    const nodeSelectorTerms = [{ matchExpressions: [{ key: "host", operator: "In", values: ["shop-2-0"] }] }];
-    put("PersistentVolume", "pinned", { spec: { nodeAffinity: { required: { nodeSelectorTerms } } } });
-    harness.kube.putAt("PersistentVolumeClaim retail/backups", {
-      spec: { accessModes: ["ReadWriteMany"], volumeName: "pinned" },
-    });
-    harness.createRestore("back", { store: "disk" });
-    await harness.reconcile();
-    expect(harness.getRestore("back").status?.instance).toBe("shop-2");
-  });
+  test.each(["ReadWriteMany", "ReadWriteOnce"])(
+    "waits for the instance on the node to which a %s store is pinned",
+    async (mode) => {
+      const put = (kind: string, name: string, fields: object) =>
+        harness.kube.put({ apiVersion: "v1", kind, metadata: { name }, ...fields });
+      for (const pod of harness.kube.all<Pod>("Pod")) {
+        const { name } = pod.metadata;
+        harness.kube.update(pod, { spec: { nodeName: name } });
+        put("Node", name, { metadata: { name, labels: { host: name } } });
+      }
+      const nodeSelectorTerms = [
+        { matchExpressions: [{ key: "host", operator: "In", values: ["shop-2-0"] }] },
+      ];
+      put("PersistentVolume", "pinned", { spec: { nodeAffinity: { required: { nodeSelectorTerms } } } });
+      harness.kube.putAt("PersistentVolumeClaim retail/backups", {
+        spec: { accessModes: [mode], volumeName: "pinned" },
+      });
+      harness.createRestore("back", { store: "disk" });
+      harness.agents.updateMember("shop-2", { mysqld: "down", ready: false });
+      await harness.reconcile();
+      expect(harness.describeRestore("back")).toMatch(
+        /^Pending: Waiting for shop-2 to become healthy, .* store's volume/,
+      );
+      harness.simulateHealthyMembers();
+      await harness.reconcile();
+      expect(harness.getRestore("back").status?.instance).toBe("shop-2");
+    },
+  );
 
   test("names the origin of a backup from another cluster", async () => {
     const store = SAMPLE_BACKUP_STORES.stores?.[0];
@@ -308,6 +319,8 @@ describe("swapping in restored data", () => {
     harness.closeMembers();
     await harness.reconcile();
     expect(harness.listAgentRequests.at(-1)).toBe("swap former of shop-1");
+    expect(harness.cluster().status?.phase).toBe("Restoring");
+    expect(harness.condition("Replicating").message).toContain("during MySQLRestore back");
     harness.completeDataSwap("shop-1");
     harness.agents.restoreResponse = { done: true };
     await harness.reconcileTimes(2);
@@ -399,7 +412,9 @@ describe("concluding an in-place restore", () => {
     await harness.reconcile();
     const why =
       "MySQLRestore back to be concluded (set its spec.conclude to accept or revert), because it uses the volume of shop-1";
-    expect(harness.getOperationMessage("rebuild")).toBe(`Waiting for ${why}.`);
+    expect(harness.getOperationMessage("rebuild")).toBe(
+      `Waiting for ${why}. A data swap or revert makes that instance the primary, and this rebuild then fails.`,
+    );
   });
 
   test("accept deletes the pre-restore data", async () => {
@@ -421,6 +436,8 @@ describe("concluding an in-place restore", () => {
     harness.agents.restoreResponse = { done: false };
     await harness.reconcile();
     expect(harness.listAgentRequests.at(-1)).toBe("swap former of shop-1");
+    expect(harness.cluster().status?.phase).toBe("Restoring");
+    expect(harness.condition("Replicating").message).toContain("during MySQLRestore back");
     harness.completeDataSwap("shop-1");
     harness.agents.restoreResponse = { done: true };
     await harness.reconcileTimes(2);

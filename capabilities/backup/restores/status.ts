@@ -200,6 +200,13 @@ export function buildAbandonedDatabaseRestoreStatus(
   };
 }
 
+/** A restore of databases was deleted. The cleanup's time limit runs from `swap.closedTime`. */
+export function buildCleanupStatus(restore: MySQLRestore, now: Date): MySQLRestoreStatus {
+  const message = "Cleaning up after the restore was deleted.";
+  const status = buildInProgressRestoreStatus(restore, { reason: "Running", message }, now);
+  return { ...status, swap: { closedTime: formatRfc3339(now), ...status.swap } };
+}
+
 export interface DatabaseSwapSummary {
   /** The result of `describeRestoreOrigin`. */
   readonly origin: string;

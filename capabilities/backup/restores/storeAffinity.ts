@@ -12,18 +12,25 @@ import { matchesNode } from "../../core/restarts/preflight/selectors";
 /** The scheduler sets this annotation when it chooses the node on which to provision the volume. */
 const SELECTED_NODE_ANNOTATION = "volume.kubernetes.io/selected-node";
 
-/** Returns undefined if any node will do, or if the nodes are unknown. */
+/** A field is undefined if any node will do, or if the nodes are unknown. */
+export interface StoreVolumeNodes {
+  /** The only nodes that can attach the volume. */
+  readonly required?: readonly string[];
+  /** The node that has the volume now, from which it may be able to move. */
+  readonly preferred?: string;
+}
+
 export async function findStoreVolumeNodes(
   context: Pick<ReconcileContext, "kube" | "namespace">,
   resolvedStore: ResolvedBackupStore,
-): Promise<readonly string[] | undefined> {
+): Promise<StoreVolumeNodes> {
   const claim = resolvedStore.location.pvc?.claimName;
-  if (claim === undefined) return undefined;
-  const node = await findExclusiveNode(context.kube, resolvedStore, context.namespace);
-  if (node !== undefined) return [node];
+  if (claim === undefined) return {};
+  const preferred = await findExclusiveNode(context.kube, resolvedStore, context.namespace);
   const { affinity } = await readVolumeAffinity(context, claim);
   const nodes = affinity && (await unlessForbidden(listNodes(context.kube)));
-  return nodes?.filter((one) => matchesNode(affinity, one)).map(({ metadata }) => metadata.name);
+  const required = nodes?.filter((one) => matchesNode(affinity, one)).map(({ metadata }) => metadata.name);
+  return { required, preferred };
 }
 
 /** For a volume that one node mounts at a time, returns that node, or else the node it was provisioned on. */

@@ -119,12 +119,20 @@ describe("a MySQLRestore", () => {
     [
       "a missing backup",
       { store: undefined, path: undefined, backup: "nightly" },
-      /^Waiting for MySQLBackup nightly, which does not exist\.$/,
+      /^Waiting for MySQLBackup nightly, which does not exist\. .* delete this MySQLRestore\.$/,
     ],
   ])("reports %s", async (_, spec, expected) => {
     harness.createRestore("back", spec);
     await harness.reconcile();
     expectBothConditions(expected);
+  });
+
+  test("does not delay the next restore while its backup is missing", async () => {
+    harness.createRestore("back", { store: undefined, path: undefined, backup: "mistyped" });
+    harness.createRestore("next");
+    await harness.reconcileTimes(2);
+    expect(harness.getRestore("next").status?.phase).toBe("Preparing");
+    expectBothConditions(/mistyped, which does not exist/);
   });
 
   test("reports a rejected Job", async () => {

@@ -106,7 +106,9 @@ export function determineClusterPhase(
   const isRestarting = members.leader ? isOnlyRestarting : isUnavailableForRestart;
   if (isRestarting({ cluster, members, observed, now })) return "Updating";
   if (findSecretBlockingQuorum(members, observed) !== undefined) return "Failed";
-  return members.leader ? getPhaseWithPrimary(members, observed) : getPhaseWithoutPrimary(cluster, members);
+  return members.leader
+    ? getPhaseWithPrimary(members, observed)
+    : getPhaseWithoutPrimary(cluster, members, observed);
 }
 
 function getPhaseWithPrimary(
@@ -129,12 +131,17 @@ function getBootstrapPhase(progress: ObservedClusterState["bootstrapProgress"]):
 const isDown = ({ stop }: Partial<ObservedClusterState>): boolean =>
   stop !== undefined && stop.waitsFor === undefined;
 
-function getPhaseWithoutPrimary(cluster: DefaultedCluster, members: ClusterMembers): ClusterPhase {
+function getPhaseWithoutPrimary(
+  cluster: DefaultedCluster,
+  members: ClusterMembers,
+  observed: ClusterStatusInput["observed"],
+): ClusterPhase {
   if (isClusterStarting(cluster, members)) return "Updating";
   // A cluster that was recreated over retained volumes has not served yet, so it cannot have failed.
   if (cluster.status?.phase === "Creating") return "Creating";
   if (isQuorumHiddenByCertificates(members)) return "Degraded";
-  return members.quorum.alive >= members.quorum.needed ? "FailingOver" : "NoQuorum";
+  if (members.quorum.alive < members.quorum.needed) return "NoQuorum";
+  return observed.inPlaceRestore?.isSwapping ? "Restoring" : "FailingOver";
 }
 
 /** Returns undefined if the watches and the periodic resync are sufficient. */

@@ -297,7 +297,9 @@ function buildReplicatingCondition(facts: ClusterStatusContext): ConditionFindin
     const each = absent.map(
       (one) => `${one.name}: ${describeLostMember(one, facts) ?? describeInstanceState(one)}`,
     );
-    return falseCondition("Replicating", "Broken", `Not all members are ready. ${each.join("; ")}.`);
+    const restore = facts.observed.inPlaceRestore;
+    const during = restore?.clusterId === undefined ? "" : ` during MySQLRestore ${restore.name}`;
+    return falseCondition("Replicating", "Broken", `Not all members are ready${during}. ${each.join("; ")}.`);
   }
   const maxLagMs = getMaxReplicaLagMs(cluster);
   const late = members.statuses.filter(({ lagMs = 0, delayMs = 0 }) => lagMs > maxLagMs + delayMs);

@@ -235,7 +235,7 @@ export const RESTORE_REJECTION_ROWS: readonly AdmissionDocRow[] = [
     existing: [restoreNightly({ conclude: "accept" })],
     patch: { spec: { conclude: "revert" } },
     expectedMessage:
-      "spec.conclude: cannot be changed once it is set; got accept -> revert. Revert the change.",
+      "spec.conclude: cannot be changed once it is set; got accept -> revert. Keep the original value.",
     isSchemaRule: true,
   },
 ];
