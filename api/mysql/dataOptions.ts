@@ -141,5 +141,5 @@ export function describeOptionDifferences(source: DataOptions, target: DataOptio
     (name) => normaliseOption(source, name) !== normaliseOption(target, name),
   ).map((name) => `${name}: ${JSON.stringify(getDataOption(source, name))}`);
   if (entries.length === 0) return undefined;
-  return `The data was written under other options than this cluster has, so generated columns, searches or grants may behave differently. To keep their behaviour, set in spec.config: ${entries.join(", ")}.`;
+  return `The data was written under other options than this cluster has, so generated columns, searches or grants may behave differently. Indexes that were built here keep this cluster's behaviour until you drop and add them. To get the source's behaviour, first set in spec.config: ${entries.join(", ")}.`;
 }

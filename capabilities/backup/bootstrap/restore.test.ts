@@ -200,7 +200,7 @@ describe("bootstrapping from a MySQLBackup", () => {
     harness.kube.put({ apiVersion: "porpoise.dev/v1", kind: "MySQLUser", metadata, spec });
     await harness.createCluster({ bootstrap: { restore: { backup: "nightly" } } });
     harness.startJobs();
-    const accounts = ["api@%", "late@10.%", "report@%"];
+    const accounts = ["api@%", "app@%", "late@10.%", "report@%"];
     harness.finishJob(JOB, { ...SUCCESSFUL_BACKUP_RESULT, path: PATH, accounts });
     await harness.reconcile();
     expect(harness.events("Succeeded").join()).toContain(

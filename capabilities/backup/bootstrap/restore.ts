@@ -18,7 +18,7 @@ import {
 import { LABEL } from "../../../api/kinds/labels";
 import { MYSQLBACKUP_KIND } from "../../../api/kinds/mysqlbackup";
 import { getAccountName, MYSQLUSER_KIND, type MySQLUser } from "../../../api/kinds/mysqluser";
-import { API_VERSION } from "../../../api/kinds/names";
+import { API_VERSION, resourceNames } from "../../../api/kinds/names";
 import { POD_PATHS } from "../../../api/wire/paths";
 import { formatStoreUrl } from "../../../api/kinds/storeLocation";
 import { locateBackupEncryptionKey, mountBackupEncryptionKey } from "../jobs/jobs";
@@ -29,6 +29,7 @@ import type { SuccessfulJobResult } from "../jobs/progress";
 import { findReadyVolumeSnapshot, READ_SNAPSHOT_PERMISSION } from "../jobs/snapshots";
 import { resolveRestoreSource } from "../jobs/restoreSource";
 import type { KubeObject } from "../../../lib/kube/objects";
+import { decodeSecretValue, readSecret } from "../../core/cluster/secrets/secrets";
 import type { Reconciler } from "../../core/reconciler/reconciler";
 import type { ReconcileContext } from "../../core/reconciler/context";
 import type { ObservedClusterState } from "../../core/reconciler/observed";
@@ -198,13 +199,15 @@ async function describeNewerBackup(
 }
 
 /**
- * Lists the account names of this cluster's MySQLUsers. Those accounts get their current passwords after the
- * restore.
+ * Lists the account names of this cluster's MySQLUsers and application Secret. Those accounts get their current
+ * passwords after the restore.
  */
 async function listManagedAccounts({ kube, name, namespace }: ReconcileContext): Promise<readonly string[]> {
   const labels = { [LABEL.cluster]: name };
   const query = { apiVersion: API_VERSION, kind: MYSQLUSER_KIND, namespace, labels };
-  return (await kube.list<MySQLUser & KubeObject>(query)).map(getAccountName);
+  const users = await kube.list<MySQLUser & KubeObject>(query);
+  const secret = await readSecret(kube, namespace, resourceNames.appSecret(name));
+  return [...users.map(getAccountName), ...(secret ? [decodeSecretValue(secret, "username")] : [])];
 }
 
 /** Describes the restored point in time, its GTID set and the unmanaged accounts that can log in. */

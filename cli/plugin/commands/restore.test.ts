@@ -61,6 +61,12 @@ describe("an in-place restore", () => {
     expect(err).toContain("Warning: Events are held.");
   });
 
+  test("rejects --hold-events for a table restore", async () => {
+    const { err } = await cli.runCommand("restore", "shop", "--yes", "--hold-events", "--table=app.orders");
+    expect(err).toContain("--hold-events cannot be used with --table");
+    expect(restores()).toEqual([]);
+  });
+
   test("skips the confirmation with --yes", async () => {
     await cli.runCommand("restore", "shop", "--yes", "--no-wait");
     expect(restores()).toHaveLength(1);

@@ -125,6 +125,10 @@ kubectl porpoise restore shop --conclude=accept`,
         `Skipped transactions: ${skipGtids}\nThe restore checks for later writes to the same rows. It cannot detect transactions that only read the skipped changes.`,
       );
     const { "hold-events": holdEvents } = call.flags;
+    if (holdEvents && selection.tables)
+      throw createUsageError(
+        "--hold-events cannot be used with --table, because a table restore leaves the live events running",
+      );
     if (!holdEvents && !selection.tables)
       call.output.printNotice("Scheduled events: enabled events will run, unless you add --hold-events");
     const origin = {

@@ -42,6 +42,11 @@ export function planImport(context: ImportContext): ImportPlan {
   const notices = collations.flatMap((one) => one.notice ?? []);
   if (names.isRedirected)
     notices.unshift(`The dump's database ${replacedDatabase} is loaded into the database ${database}.`);
+  const events = [...effects.objects.values()].filter(({ kind }) => kind === "EVENT");
+  if (events.length > 0)
+    notices.push(
+      `Scheduled events run as soon as they are loaded, unless the dump disables them: ${events.map((one) => names.format(one)).join(", ")}.`,
+    );
   if (database !== undefined) before.push(`USE ${quoteIdentifier(database)}`);
   if (database !== undefined && !server.databases.has(names.resolve(database))) {
     before.unshift(`CREATE DATABASE ${quoteIdentifier(database)}`);

@@ -4,11 +4,15 @@ import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { EMPTY_GTID_SET, unionGtidSets, type GtidSet } from "../../../../api/mysql/gtid";
 import { visitBinlog } from "../../../../lib/binlogSearch/visit";
+import { getErrorMessage } from "../../../../utils/errorMessage";
 import { scanBinlogSegment } from "../../../binlog/transactions";
 import type { BinlogApplier } from "../applier";
 import { SkipConflictDetector, type SkipCheckOptions } from "./conflicts";
 import { describeAcceptedConflicts, describeConflictError, describeUncheckedTables } from "./messages";
 import { createReplayedSchema } from "./schema";
+
+const DEPENDENT_TRANSACTION_ADVICE =
+  "if a transaction failed because it depends on a skipped one, skip it too or choose an earlier target";
 
 export interface SkipCheckingOptions extends SkipCheckOptions {
   readonly acceptsConflicts: boolean;
@@ -80,7 +84,9 @@ export class SkipCheckingApplier {
     const conflicts = this.detector.listConflicts();
     if (conflicts.length > 0 && !this.options.acceptsConflicts)
       throw new Error(describeConflictError(conflicts));
-    await this.applier.apply(this.checkedFiles.splice(0), gtids, onProgress);
+    await this.applier.apply(this.checkedFiles.splice(0), gtids, onProgress).catch((cause: unknown) => {
+      throw new Error(`${getErrorMessage(cause)} (${DEPENDENT_TRANSACTION_ADVICE})`, { cause });
+    });
     this.appliedSchemaVersion = this.detector.schemaVersion;
   }
 
