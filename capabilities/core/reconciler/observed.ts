@@ -57,6 +57,8 @@ export interface ObservedClusterState {
   /** A write that the source of a migration has committed since the cutover. */
   readonly sourceWrite: SourceWrite;
   readonly scaleIn: ScaleInProgress;
+  /** Includes instances that have left the spec and whose volumes are retained. */
+  readonly instancesWithVolumes: readonly string[];
   readonly rollout: RolloutProgress;
   /** The state of the existing volume claims. */
   readonly volumes: readonly VolumeState[];

@@ -43,7 +43,7 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
   instances: {
     after: ["catalog", "accounts", "config", "services", "link", "init"],
     reads: ["options", "poolOptions", "bootstrapProgress", "prerequisitesUnknown"],
-    writes: ["instances"],
+    writes: ["instances", "instancesWithVolumes"],
   },
   claims: {
     after: ["instances"],

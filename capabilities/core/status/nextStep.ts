@@ -354,7 +354,10 @@ function adviseFailover(facts: ClusterStatusContext, conditions: readonly Cluste
       one.type === "Available" && one.status === "False" && (isAboutMembers(one) || one.reason === "Stopped"),
   );
   if (!isDown || !hasLasted(cluster.status?.unavailableSince, ELECTION_GRACE_MS, now)) return undefined;
-  if (members.needsRecovery) return adviseFormerSize(facts) ?? adviseRecovery(facts);
+  if (members.needsRecovery) return adviseFormerSize(facts, members.missingVoters) ?? adviseRecovery(facts);
+  // Just after a data swap, only the restoring member knows the voters.
+  if (members.all.every(({ member }) => member && !member.configuration))
+    return adviseFormerSize(facts, facts.observed.instancesWithVolumes);
   const candidate = listMembers(facts).find(({ canTakeOver }) => canTakeOver);
   if (cluster.spec.failover.auto || !candidate) return undefined;
   return {
@@ -364,14 +367,14 @@ function adviseFailover(facts: ClusterStatusContext, conditions: readonly Cluste
 }
 
 /** A cluster that is re-created with fewer instances starts no pods for the other voters, whose volumes are retained. */
-function adviseFormerSize(facts: ClusterStatusContext): NextStep {
+function adviseFormerSize(facts: ClusterStatusContext, voters: readonly string[] = []): NextStep {
   const { cluster, members } = facts;
-  const omitted = members.missingVoters.filter((name) => !members.getAssessment(name)).sort();
+  const omitted = voters.filter((name) => !members.getAssessment(name)).sort();
   const instances = cluster.spec.instances + omitted.length;
   const names = listInstanceNames({ ...cluster, spec: { ...cluster.spec, instances } });
   if (omitted.length === 0 || !omitted.every((name) => names.includes(name))) return undefined;
   return {
-    message: `The spec omits voters that the cluster still needs: ${omitted.join(", ")}. Start them on their retained volumes, which loses nothing, and scale in once there is a primary.`,
+    message: `The spec omits instances that may still be voters: ${omitted.join(", ")}. Start them on their retained volumes, which loses nothing, and scale in once there is a primary.`,
     command: formatPatch(facts, { instances }),
   };
 }

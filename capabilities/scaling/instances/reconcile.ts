@@ -14,6 +14,7 @@ import { needsDualStackAddresses } from "../../../api/plan/services";
 import type { PlanMemberState } from "../../../api/plan/state";
 import { ObjectApplyError, type ObjectApplyOptions } from "../../../lib/kube/apply";
 import { getErrorMessage } from "../../../utils/errorMessage";
+import { listInstancesWithVolumes } from "../../core/cluster/secrets/retainedSecrets";
 import { resolveClusterForGroup, isStopRequested } from "../../core/cluster/cluster";
 import { protectVolumesFromPruning } from "../../core/cluster/volumes/retention";
 import { getClusterLocation, type ReconcileContext } from "../../core/reconciler/context";
@@ -124,6 +125,7 @@ export async function reconcileInstances(context: ReconcileContext): Promise<Par
   );
   const found: Partial<ObservedClusterState> = {
     ...(foreignObjects.length > 0 && { foreignObjects }),
+    instancesWithVolumes: listInstancesWithVolumes(name, claims ?? []),
     instances: [
       ...(await explainImagePullFailures(context, present)),
       ...removed.map((member) => ({

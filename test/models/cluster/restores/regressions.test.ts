@@ -68,6 +68,11 @@ test.each<[string, string[], Effect[]]>([
     ["scale to 1", "re-create the cluster"],
     [],
   ],
+  [
+    "a cluster that is re-created without the only restored copy names the size that includes it",
+    [...SWAP_REQUESTED, "wait 2", "re-create the cluster", "scale to 1"],
+    ["restored"],
+  ],
 ])("%s", async (_, steps, effects) => {
   const outcome = await runSequence({ instances: 3, steps });
   expect(outcome.violation && describeFailure(outcome)).toBeUndefined();
