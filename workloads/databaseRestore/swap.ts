@@ -5,6 +5,7 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { quoteIdentifier, quoteStringList } from "../../api/mysql/quote";
+import { formatXid, LIST_PREPARED_XA_SQL } from "../../api/mysql/xa";
 import { buildStagingDatabaseName, type StagingDatabaseRole } from "../../api/wire/stagingDatabases";
 import type { SqlResultRow, SqlQueryFunction } from "../job/mysqld";
 import { describeLowCounters, raiseIncomingCounters } from "./counters";
@@ -43,7 +44,8 @@ import { findLinkedTables } from "./tableChecks";
 /** Kept short because client statements queue behind a waiting lock. */
 const LIMIT_LOCK_WAITS_SQL = "SET SESSION lock_wait_timeout=3";
 const RETRY_DELAY_MS = 5_000;
-const MAX_ATTEMPTS = 12;
+/** Kept low because the status names the lock holders only when the Job fails. The controller starts another. */
+const MAX_ATTEMPTS = 4;
 const LOCK_WAIT_TIMEOUT = 1205;
 
 /**
@@ -127,7 +129,21 @@ async function describeLockHolders(
         ...(await findLinkedTables(query, tables, incoming)),
       ])
     : `m.object_schema IN (${quoteStringList(names)})`;
-  const found = await query(buildLockHoldersQuery(condition));
+  return formatLockHolders(await query(buildLockHoldersQuery(condition)), await query(LIST_PREPARED_XA_SQL));
+}
+
+/** A prepared XA transaction keeps its locks without a connection, and XA RECOVER does not list its tables. Pure. */
+export function formatLockHolders(
+  connections: readonly SqlResultRow[],
+  prepared: readonly SqlResultRow[],
+): string {
+  if (prepared.length === 0) return formatConnections(connections);
+  const xids = prepared.slice(0, 3).map(formatXid).join("; ");
+  const advice = `a prepared XA transaction may hold the locks (${xids}). List them all with XA RECOVER, and end them with XA COMMIT or XA ROLLBACK`;
+  return connections.length === 0 ? advice : `${advice}. Also, ${formatConnections(connections)}`;
+}
+
+function formatConnections(found: readonly SqlResultRow[]): string {
   if (found.length === 0) return "another session keeps changing the tables, views or stored programs";
   const all = found.map(
     ({ id, user, host, what }) => `connection ${id} (${user}@${host}) has an open transaction on ${what}`,

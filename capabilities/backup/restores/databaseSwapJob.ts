@@ -16,6 +16,7 @@ import {
   type BackupJobInput,
 } from "../jobs/jobs";
 import { ensureJobDependencies, ensureJob, readJob, removeJob } from "../jobs/launch";
+import { findAttemptErrorCondition } from "../jobs/lastError";
 import { observeJob } from "../jobs/observe";
 import type { ReconcileContext } from "../../core/reconciler/context";
 import { ensureRestoreUser, mountRestoreUserSecret } from "./login";
@@ -41,7 +42,25 @@ const STEP_DESCRIPTIONS: Readonly<Record<Step, string>> = {
 };
 
 const LOCK_ADVICE =
-  ". Open transactions on their tables delay the swap, and this message names the connections if the Job gives up. To cancel the swap, delete this MySQLRestore";
+  ". Open transactions on their tables delay the swap, and this message names them if the Job gives up. To cancel the swap, delete this MySQLRestore";
+
+const COPY_STEP_DESCRIPTIONS: typeof STEP_DESCRIPTIONS = {
+  ...STEP_DESCRIPTIONS,
+  take: "put the copy in place",
+  revert: "drop the copy",
+  accept: "drop its temporary databases",
+};
+
+const describeStep = ({ spec }: MySQLRestore, step: Step): string =>
+  (spec.into === undefined ? STEP_DESCRIPTIONS : COPY_STEP_DESCRIPTIONS)[step];
+
+/** Repeats the previous Job's error, which names the lock holders, because the plugin prints only this message. */
+function describeDelay({ spec, status = {} }: MySQLRestore, step: Step): string {
+  if (step !== SWAP_STEP.swapIn && step !== SWAP_STEP.revert) return "";
+  const error = findAttemptErrorCondition(status);
+  if (error) return `. The previous attempt failed: ${error.message}`;
+  return spec.into === undefined ? LOCK_ADVICE : "";
+}
 
 const NO_STORE = { location: {} };
 
@@ -92,7 +111,7 @@ async function createStepJob(
   });
   const refusal = await catchJobRejection(async () => void (await ensureJob(kube, job, input)));
   if (refusal !== undefined) return { kind: "inProgress", waitsFor: refusal };
-  return { kind: "inProgress", waitsFor: `Job ${at.name} to ${STEP_DESCRIPTIONS[step]}` };
+  return { kind: "inProgress", waitsFor: `Job ${at.name} to ${describeStep(restore, step)}` };
 }
 
 /** Call this only after the result is recorded: until then the Job is the only place that has it. */
@@ -133,7 +152,7 @@ async function checkDatabaseSwapStep(
     return { kind: "failed", cause: jobState.cause };
   }
   if (jobState.kind === "waiting") await ensureJobDependencies(kube, job, jobRef);
-  const advice = step === SWAP_STEP.swapIn || step === SWAP_STEP.revert ? LOCK_ADVICE : "";
-  const why = jobState.kind === "waiting" ? `. The Job is waiting for ${jobState.cause}` : advice;
-  return { kind: "inProgress", waitsFor: `Job ${jobRef.name} to ${STEP_DESCRIPTIONS[step]}${why}` };
+  const why =
+    jobState.kind === "waiting" ? `. The Job is waiting for ${jobState.cause}` : describeDelay(restore, step);
+  return { kind: "inProgress", waitsFor: `Job ${jobRef.name} to ${describeStep(restore, step)}${why}` };
 }

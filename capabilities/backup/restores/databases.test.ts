@@ -145,6 +145,7 @@ test.each([
   harness.changeRestore("back", { conclude: "revert" });
   await harness.reconcile();
   await markUsersReady();
+  expect(harness.describeRestore("back")).toContain(into === undefined ? "to swap" : "to drop the copy");
   await finishJob({ refused: [] });
   expect([harness.describeRestore("back"), harness.isClosed(), harness.listAgentRequests]).toEqual([
     `Reverted: ${reverted}`,
@@ -179,6 +180,19 @@ test("retries the swap when tables are busy", async () => {
   harness.nowMs += 61_000;
   await harness.reconcileTimes(2);
   expect(jobs()).toEqual(["take-back-00000001"]);
+  harness.kube.collectGarbage();
+  harness.startJobs();
+  await harness.reconcile();
+  expect(harness.describeRestore("back")).toMatch(/The previous attempt failed: .* connection 7/);
+});
+
+test("reports the time of the backup's data, not that of its start", async () => {
+  const dataAt = "2026-11-21T12:03:00Z";
+  harness.createRestore("back", { databases: ["shop"] });
+  await harness.reconcileTimes(2);
+  await markUsersReady();
+  await finishJob({ ...SUCCESSFUL_BACKUP_RESULT, dataAt });
+  expect(harness.getRestore("back").status?.restoredTo).toBe(dataAt);
 });
 
 test("drops the loaded data if deleted before the swap, and reports where the pre-restore data is if deleted after it", async () => {

@@ -137,8 +137,8 @@ async function monitorJob(
   const { jobState, pods } = await observeJob<SuccessfulJobResult>(kube, job, { jobRef: input, now });
   if (jobState.kind === "failed") return { kind: "failed", cause: jobState.cause };
   if (jobState.kind === "done") {
-    const { restoredTo, begunAt, warnings } = jobState.result;
-    return { kind: "done", restoredTo: restoredTo ?? begunAt, warnings };
+    const { restoredTo, dataAt, begunAt, warnings } = jobState.result;
+    return { kind: "done", restoredTo: restoredTo ?? dataAt ?? begunAt, warnings };
   }
   if (jobState.kind === "running") {
     if (!jobState.progress) await grantProgressReporting(kube, job, { input, pods });
