@@ -233,3 +233,9 @@ describe("restoring selected databases", () => {
     ]);
   });
 });
+
+test("concluding a failed restore does not advise waiting", async () => {
+  const status = { phase: "Failed" } as const;
+  const lines = await admit(restore({ conclude: "accept" }, status), { previous: restore({}, status) });
+  expect(lines.join()).toContain("It has failed, so it needs no conclusion.");
+});

@@ -65,7 +65,10 @@ export function validateRestoreConclusion({ next, previous }: RestoreChange): Va
   const { conclude } = next.spec;
   if (conclude === undefined || conclude === previous?.spec.conclude) return [];
   if (next.status?.phase === "AwaitingConclusion") return [];
-  const remedy = "Wait for phase AwaitingConclusion.";
+  const remedy =
+    next.status?.phase === "Failed"
+      ? "It has failed, so it needs no conclusion."
+      : "Wait for phase AwaitingConclusion.";
   return [
     rejectField(["spec", "conclude"], "the restore is not ready to be accepted or reverted", {
       got: conclude,

@@ -132,6 +132,10 @@ describe("preparing an in-place restore", () => {
         /^Pending: Waiting for shop-2 to become healthy, .* store's volume/,
       );
       harness.simulateHealthyMembers();
+      harness.agents.updateMember("shop-2", { disk: { totalBytes: 2e10, freeBytes: 1e10, formerBytes: 1 } });
+      await harness.reconcile();
+      expect(harness.describeRestore("back")).toContain("earlier restore to be removed from shop-2");
+      harness.simulateHealthyMembers();
       await harness.reconcile();
       expect(harness.getRestore("back").status?.instance).toBe("shop-2");
     },
