@@ -129,6 +129,7 @@ const FIELD_READERS: Readonly<Record<string, readonly [file: string, word: strin
     "capabilities/backup/bootstrap/restore.ts",
     "acceptSkipConflicts",
   ],
+  "bootstrap.restore.holdEvents": ["capabilities/backup/bootstrap/restore.ts", "holdEvents"],
   "bootstrap.restore.path": ["capabilities/backup/jobs/restoreSource.ts", "store, path"],
   "backup.stores[].name": ["capabilities/backup/jobs/restoreSource.ts", "store.name === name"],
   "backup.stores[].secretName": ["capabilities/backup/jobs/stores.ts", "location.secretName"],

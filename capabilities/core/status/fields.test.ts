@@ -90,7 +90,15 @@ test("populates exactly the status fields that the CRD describes", () => {
       waitsFor: "shop-2",
       since: "2026-11-21T12:00:00Z",
     },
-    restored: { backup: "nightly", path: "c/base/1", time: at, to: at, gtid: "a:1-5", accounts: ["api@%"] },
+    restored: {
+      backup: "nightly",
+      path: "c/base/1",
+      time: at,
+      to: at,
+      gtid: "a:1-5",
+      accounts: ["api@%"],
+      warnings: ["Events are held."],
+    },
     archive: {
       intervalMs: 30_000,
       sinceMs: 0,
