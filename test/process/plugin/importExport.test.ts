@@ -6,6 +6,7 @@ import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { exportDump } from "../../../cli/plugin/dumps/exportDump";
 import { importDump, type ImportRequest } from "../../../cli/plugin/dumps/importDump";
+import { TransferProgress } from "../../../cli/plugin/dumps/progress";
 import { LAYOUT_TOOLS, readLayoutDump } from "../../dumps/layouts";
 import { RECORDED_DUMPS_DIRECTORY } from "../../kit/dumps/shop";
 import { initialiseCluster, startRelaxedCluster } from "../../kit/loopback/steps";
@@ -86,6 +87,14 @@ const DEFINERS = ["routine", "trigger", "event"]
   .map((kind) => `SELECT definer FROM information_schema.${kind}s WHERE ${kind}_schema = 'app';`)
   .join("")
   .concat("SELECT definer FROM information_schema.views WHERE table_schema = 'app'");
+
+test("an import names its scheduled events", async () => {
+  const lines: string[] = [];
+  const err = { write: (line: string) => void lines.push(line), isTerminal: false };
+  const progress = new TransferProgress({ err, nowMs: Date.now });
+  await load("app", "CREATE EVENT nightly ON SCHEDULE EVERY 1 DAY DO DO 1;", { progress });
+  expect(lines.join("\n")).toMatch(/Scheduled events run .*app\.nightly/);
+});
 
 describe("definers", () => {
   test("an application's objects keep their privileges after an import as root", async () => {
