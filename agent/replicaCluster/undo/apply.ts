@@ -29,6 +29,14 @@ const CONNECTION_GUARD = { mark: "PREPARE same_connection FROM 'DO 0'", check: "
 const RESET_GTID_NEXT_SQL = "SET SESSION gtid_next='AUTOMATIC'";
 
 /**
+ * Without the version of the events, mysqld guesses from their number of columns whether they include a generated
+ * invisible primary key. The hidden column of a functional index makes that guess wrong (measured on 8.4.2).
+ */
+const SET_EVENT_VERSION_SQL = `SET SESSION immediate_server_version=${[10_000, 100, 1]
+  .map((factor, at) => `${factor} * CAST(REGEXP_SUBSTR(@@version, '[0-9]+', 1, ${at + 1}) AS UNSIGNED)`)
+  .join(" + ")}`;
+
+/**
  * Must be the last statement of its batch, because after row events mysqld fails to signal that more results
  * follow.
  */
@@ -53,7 +61,14 @@ export async function rollBackRowChanges(
     if (oldest)
       await session.query(await withBinlog(oldest.file, keys, readFormatDescription), BATCH_TIMEOUT_MS);
     await session.batch(
-      [RESET_GTID_NEXT_SQL, CONNECTION_GUARD.mark, buildUserDataSessionSql(), "BEGIN", initialStatement],
+      [
+        RESET_GTID_NEXT_SQL,
+        SET_EVENT_VERSION_SQL,
+        CONNECTION_GUARD.mark,
+        buildUserDataSessionSql(),
+        "BEGIN",
+        initialStatement,
+      ],
       BATCH_TIMEOUT_MS,
     );
     for (const batch of batchInReverse(changes)) {
