@@ -370,9 +370,12 @@ function adviseFailover(facts: ClusterStatusContext, conditions: readonly Cluste
 function adviseFormerSize(facts: ClusterStatusContext, voters: readonly string[] = []): NextStep {
   const { cluster, members } = facts;
   const omitted = voters.filter((name) => !members.getAssessment(name)).sort();
-  const instances = cluster.spec.instances + omitted.length;
-  const names = listInstanceNames({ ...cluster, spec: { ...cluster.spec, instances } });
+  // An interrupted scale-in may have removed the vote of an instance with a lower ordinal.
+  const limit = cluster.spec.instances + omitted.length + (facts.observed.instancesWithVolumes?.length ?? 0);
+  const names = listInstanceNames({ ...cluster, spec: { ...cluster.spec, instances: limit } });
   if (omitted.length === 0 || !omitted.every((name) => names.includes(name))) return undefined;
+  const instances = 1 + Math.max(...omitted.map((name) => names.indexOf(name)));
+  if (instances <= cluster.spec.instances) return undefined;
   return {
     message: `The spec omits instances that may still be voters: ${omitted.join(", ")}. Start them on their retained volumes, which loses nothing, and scale in once there is a primary.`,
     command: formatPatch(facts, { instances }),

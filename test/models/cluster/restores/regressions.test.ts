@@ -69,6 +69,11 @@ test.each<[string, string[], Effect[]]>([
     [],
   ],
   [
+    "a cluster that is re-created halfway through a scale-in names the size that includes its last voter",
+    ["scale to 1", "wait 1", "re-create the cluster"],
+    [],
+  ],
+  [
     "a cluster that is re-created without the only restored copy names the size that includes it",
     [...SWAP_REQUESTED, "wait 2", "re-create the cluster", "scale to 1"],
     ["restored"],
