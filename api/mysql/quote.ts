@@ -47,3 +47,7 @@ export function quoteAccountText(account: string): string {
   const { user, host } = splitAccountName(account);
   return quoteAccount(user, host);
 }
+
+/** In a character set such as gbk, the bytes of non-ASCII text could absorb the closing quote. */
+export const canQuoteInCharset = (text: string, charset: string): boolean =>
+  charset.startsWith("utf8") || /^[ -~]*$/.test(text);

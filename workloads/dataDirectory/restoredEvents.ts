@@ -1,5 +1,11 @@
 /** Reports the scheduled events that will run on restored data, or disables them (ADR 106). */
-import { quoteAccountText, quoteString, quoteIdentifier, quoteQualifiedName } from "../../api/mysql/quote";
+import {
+  canQuoteInCharset,
+  quoteAccountText,
+  quoteString,
+  quoteIdentifier,
+  quoteQualifiedName,
+} from "../../api/mysql/quote";
 import { getErrorMessage } from "../../utils/errorMessage";
 import type { SqlQueryFunction, SqlResultRow } from "../job/mysqld";
 
@@ -104,6 +110,5 @@ export function buildAlterEventStatements(
   ];
 }
 
-/** In a character set like gbk the bytes of a name could absorb the quote that follows it. */
 export const isSafeToName = ({ db, name, definer, charset }: SqlResultRow): boolean =>
-  String(charset).startsWith("utf8") || /^[ -~]*$/.test(`${String(db)}${String(name)}${String(definer)}`);
+  canQuoteInCharset(`${String(db)}${String(name)}${String(definer)}`, String(charset));

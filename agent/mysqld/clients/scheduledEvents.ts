@@ -4,6 +4,7 @@
  * A replica stores every event as REPLICA_SIDE_DISABLED, including those that the user disabled, so a new
  * primary cannot tell them apart. The primary therefore saves each event's state in a replicated table.
  */
+import { canQuoteInCharset } from "../../../api/mysql/quote";
 import type { SqlRow } from "../connections/session";
 import { getMyCnfOption } from "../config/userOption";
 
@@ -101,7 +102,7 @@ function chooseAlteration(
  * the closing quote, and the rest of the name would run as SQL with the agent's privileges.
  */
 const isSafeToName = ({ charset, schema, name, definer }: ScheduledEvent): boolean =>
-  charset.startsWith("utf8") || /^[ -~]*$/.test(schema + name + definer);
+  canQuoteInCharset(schema + name + definer, charset);
 
 const isSavedAsDisabled = ({ alteredAt }: ScheduledEvent, savedState: SavedEventState | undefined): boolean =>
   savedState !== undefined && !savedState.enabled && savedState.alteredAt === alteredAt;
