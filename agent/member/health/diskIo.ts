@@ -25,6 +25,8 @@ const SECTOR_BYTES = 512;
 export function createDiskIo(file: string): DiskIo {
   // Storage that compresses would not write a block of zeros.
   const block = randomBytes(BLOCK_BYTES);
+  // The device is looked up once, because stat() on a network volume that hangs would stop the probes.
+  let device: string | undefined;
   return {
     async write(shouldWrite) {
       const handle = await open(file, constants.O_WRONLY | constants.O_CREAT | constants.O_DSYNC);
@@ -36,8 +38,8 @@ export function createDiskIo(file: string): DiskIo {
     },
     async readCounters() {
       try {
-        const { dev } = await stat(dirname(file), { bigint: true });
-        return parseDiskCounters(readFileSync("/proc/diskstats", "utf8"), formatDeviceNumber(dev));
+        device ??= formatDeviceNumber((await stat(dirname(file), { bigint: true })).dev);
+        return parseDiskCounters(readFileSync("/proc/diskstats", "utf8"), device);
       } catch {
         return undefined;
       }

@@ -1,4 +1,4 @@
-import { stat } from "node:fs/promises";
+import { rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { createTemporaryDirectory } from "../../../test/kit/temporaryDirectory";
@@ -105,4 +105,12 @@ test("repeated disk probe writes overwrite one block of a real file", async () =
   let writes = 0;
   await createDiskIo(file).write(() => writes++ < 3);
   expect((await stat(file)).size).toBe(32_768);
+});
+
+test("the counters are read without touching the volume again", async () => {
+  const directory = createTemporaryDirectory();
+  const io = createDiskIo(join(directory, "probe"));
+  const isOnBlockDevice = (await io.readCounters()) !== undefined;
+  await rm(directory, { recursive: true });
+  expect((await io.readCounters()) !== undefined).toBe(isOnBlockDevice);
 });
