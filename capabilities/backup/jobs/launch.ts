@@ -18,6 +18,7 @@ import { getJobServiceAccountName, type Job, type BackupJobInput } from "./jobs"
 import { buildStoreConfig, listStoreSecrets } from "./stores";
 import { findPodOwnedByJob } from "./jobState";
 import { getErrorMessage } from "../../../utils/errorMessage";
+import { tryParseJson } from "../../../utils/tryParseJson";
 import { POD_TYPE } from "../../core/cluster/objects";
 
 type JobClient = Pick<KubeClient, "get" | "create" | "patch">;
@@ -171,8 +172,10 @@ export async function renewJobSecrets(kube: JobClient, job: Job, store: LaunchIn
 }
 
 function usesStore(job: Job, { location }: LaunchInput["store"]): boolean {
-  const config = job.spec?.template.metadata?.annotations?.[ANNOTATION.job] ?? "";
-  return config.includes(`"store":${JSON.stringify(buildStoreConfig(location))}`);
+  const config = tryParseJson(job.spec?.template.metadata?.annotations?.[ANNOTATION.job] ?? "");
+  // Serialising drops the undefined fields, as it did for the Job.
+  const current: unknown = JSON.parse(JSON.stringify(buildStoreConfig(location)));
+  return config instanceof Object && "store" in config && isDeepStrictEqual(config.store, current);
 }
 
 /** A Secret of a store in another namespace cannot be copied. The message is a `waitsFor` phrase. */
