@@ -18,6 +18,14 @@ const ESCAPE_LETTERS: Readonly<Record<string, string>> = {
   "\x1a": "Z",
 };
 
+const ESCAPED_CHARACTERS = new Map(
+  Object.entries(ESCAPE_LETTERS).map(([character, letter]) => [letter, character]),
+);
+
+/** Decodes the escape sequences in text that MySQL or its client has printed. */
+export const decodeBackslashEscapes = (text: string): string =>
+  text.replace(/\\(.)/gs, (_, letter: string) => ESCAPED_CHARACTERS.get(letter) ?? letter);
+
 const quoteWithBackslashes = (text: string, special: RegExp): string =>
   `'${text.replace(special, (character) => `\\${ESCAPE_LETTERS[character] ?? character}`)}'`;
 

@@ -3,10 +3,10 @@
  * with, as in `_latin1'…'`. The definition is then not valid UTF-8. Pure.
  */
 import { isUtf8 } from "node:buffer";
+import { decodeBackslashEscapes } from "../../api/mysql/quote";
 
 /** A quoted name, or a string. Only the strings in expressions have an introducer. */
 const QUOTED = /`(?:[^`]|``)*`|(\b_\w+)?'((?:[^'\\]|\\.)*)'/gs;
-const ESCAPES: Readonly<Record<string, string>> = { 0: "\0", n: "\n", r: "\r", Z: "\x1a" };
 
 /** Decodes UTF-8, with a hexadecimal literal in place of each string that would lose bytes. */
 export function decodeDefinition(bytes: Buffer): string {
@@ -14,10 +14,7 @@ export function decodeDefinition(bytes: Buffer): string {
   const replaced = bytes
     .toString("latin1")
     .replace(QUOTED, (quoted, introducer?: string, text: string = "") => {
-      const value = Buffer.from(
-        text.replace(/\\(.)/gs, (_, one: string) => ESCAPES[one] ?? one),
-        "latin1",
-      );
+      const value = Buffer.from(decodeBackslashEscapes(text), "latin1");
       return introducer === undefined || isUtf8(value) ? quoted : `${introducer} X'${value.toString("hex")}'`;
     });
   return Buffer.from(replaced, "latin1").toString();

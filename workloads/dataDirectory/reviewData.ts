@@ -16,17 +16,23 @@ type ReviewConfig = Pick<
 /** Reviews a whole data directory. `sourceOptions` are those under which the data was written. */
 export async function reviewRestoredData(
   server: JobMysqld,
-  { options, holdEvents, joins, follows, encryption, isScratch }: ReviewConfig,
+  {
+    options,
+    holdEvents,
+    joins,
+    follows,
+    encryption,
+    isScratch,
+    isFromDump,
+  }: ReviewConfig & { readonly isFromDump?: true },
   sourceOptions: DataOptions,
   progress: JobProgressTracker,
 ): Promise<void> {
   const differences = options && describeOptionDifferences(sourceOptions, options);
   if (differences !== undefined) progress.warn?.(differences);
   if (isScratch === true) return;
-  if (encryption) {
-    await warnAboutRebuiltIndexes(server, progress);
-    await warnAboutWideStrings(server, options ?? sourceOptions, progress);
-  }
+  if (encryption) await warnAboutRebuiltIndexes(server, progress);
+  if (encryption || isFromDump) await warnAboutWideStrings(server, options ?? sourceOptions, progress);
   // A replica runs no events, and its source resolves the transactions.
   if (joins === true || follows === true) return;
   const prepared = await server.query(LIST_PREPARED_XA_SQL);
@@ -81,7 +87,7 @@ const TABLES_WITH_WIDE_COLUMNS = `SELECT DISTINCT table_schema db, table_name na
   WHERE table_type = 'BASE TABLE' AND character_set_name IN ('ucs2', 'utf16', 'utf16le', 'utf32')`;
 
 /** MySQL stores the zero bytes of such a string with backslashes, and parses them under the session's SQL mode. */
-export async function warnAboutWideStrings(
+async function warnAboutWideStrings(
   server: JobMysqld,
   options: DataOptions,
   progress: JobProgressTracker,

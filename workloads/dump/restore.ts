@@ -38,7 +38,7 @@ import {
   FULL_TEXT_OPTION_DEFAULTS,
   type DataOptions,
 } from "../../api/mysql/dataOptions";
-import { reviewRestoredData, warnAboutWideStrings } from "../dataDirectory/reviewData";
+import { reviewRestoredData } from "../dataDirectory/reviewData";
 
 export interface StoredLogicalBackup {
   readonly path: string;
@@ -106,10 +106,9 @@ export async function restoreLogicalBackup(
       await server.query(
         `REPLACE INTO porpoise.account (name, salt, digest) VALUES (${quoteString(`root:${name}`)}, '', '')`,
       );
-    await warnAboutWideStrings(server, config.options ?? {}, dependencies.progress);
     await reviewRestoredData(
       server,
-      config,
+      { ...config, isFromDump: true },
       getBackupDataOptions(manifest, config.options),
       dependencies.progress,
     );

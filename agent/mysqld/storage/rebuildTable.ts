@@ -45,15 +45,12 @@ export async function rebuildTable(
   const needsTrial =
     expressions.usesTimeZone ||
     columns.some((column) => String(column["Extra"]).includes("STORED GENERATED"));
-  for (const zone of listCandidateZones(expressions)) {
+  for await (const zone of listCandidateZones(session, table, expressions)) {
     const trial = { table, columns, clauses, zone };
     if (!needsTrial || (await isCopyEqual(session, trial))) {
       await session.batch([...buildSetup(zone), `ALTER TABLE ${table} ${clauses}`]);
       return true;
     }
-    // UTC can reproduce the stored values by chance, and still give wrong index entries.
-    const hasIndex = expressions.zoneDependent.some(isIndexElement);
-    if (hasIndex && !(await wasWrittenInUtc(session, table, expressions))) return false;
   }
   return false;
 }
@@ -62,11 +59,16 @@ export async function rebuildTable(
  * In a zone with daylight saving time, ALTER TABLE moves a TIMESTAMP in the repeated hour, so UTC is used wherever
  * it makes no other difference. Many drivers also write in UTC, which only stored values or checks can confirm.
  */
-function listCandidateZones({ usesTimeZone, zoneDependent }: TableExpressions): string[] {
-  if (!usesTimeZone) return [UTC];
-  return zoneDependent.some(({ kind }) => kind === "stored" || kind === "check")
-    ? ["DEFAULT", UTC]
-    : ["DEFAULT"];
+async function* listCandidateZones(
+  session: MysqlSession,
+  table: string,
+  expressions: TableExpressions,
+): AsyncGenerator<string> {
+  const { usesTimeZone, zoneDependent } = expressions;
+  yield usesTimeZone ? "DEFAULT" : UTC;
+  if (!usesTimeZone || !zoneDependent.some(({ kind }) => kind === "stored" || kind === "check")) return;
+  // UTC can reproduce the stored values by chance, and still give wrong index entries.
+  if (!zoneDependent.some(isIndexElement) || (await wasWrittenInUtc(session, table, expressions))) yield UTC;
 }
 
 async function wasWrittenInUtc(

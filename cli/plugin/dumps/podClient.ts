@@ -1,4 +1,5 @@
 /** Runs mysql or mysqldump in the primary's pod, so that the user's machine needs no MySQL tools. */
+import { decodeBackslashEscapes } from "../../../api/mysql/quote";
 import { parseMysqlClientError } from "../../../lib/sqlDump/client";
 import { decodeDefinition } from "../../../lib/sqlDump/expressionStrings";
 import { splitByteLines } from "../../../lib/sqlDump/lines";
@@ -87,15 +88,9 @@ export type ResultRow = Readonly<Record<string, string | null>>;
 
 export const QUERY_CLIENT_FLAGS = ["--batch", "--unbuffered"];
 const END_OF_RESULT = "porpoise: end of result";
-const ESCAPES: Readonly<Record<string, string>> = { n: "\n", t: "\t", "0": "\0" };
 
 const decodeCell = (cell: string): string =>
-  decodeDefinition(
-    Buffer.from(
-      cell.replace(/\\(.)/g, (_, one: string) => ESCAPES[one] ?? one),
-      "latin1",
-    ),
-  );
+  decodeDefinition(Buffer.from(decodeBackslashEscapes(cell), "latin1"));
 
 /** Reads the output of a mysql client that was started with QUERY_CLIENT_FLAGS. */
 export class QueryClient {
