@@ -28,6 +28,7 @@ import {
   buildVoterDisruptionBudget,
   deleteObsoletePoolBudgets,
 } from "./disruptionBudget";
+import { listMembersToApply } from "./creationOrder";
 import { findInstancesOnDeletedVolumes } from "./deletedVolumes";
 import { buildMissingExtraClaims } from "./extraVolumes";
 import { findPodPrerequisiteBlocker, type ApplyProblems } from "../../core/reconciler/podBlockers";
@@ -149,7 +150,7 @@ function buildStatefulSets(
 ) {
   const built: StatefulSet[] = [];
   const pending = new Map<string, StatefulSetUpdate>();
-  for (const member of members) {
+  for (const member of listMembersToApply(context, members, { existing, pods })) {
     const stored = existing.get(member.name);
     const replicas = computeReplicas(context, { set: stored, pod: findMemberPod(member.name, pods) });
     const desired = buildStatefulSet({ ...buildMemberInput(context, member), replicas }, stored);
