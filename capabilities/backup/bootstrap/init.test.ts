@@ -33,7 +33,7 @@ test("needs no Job for only a database and an owner, which go into the applicati
 describe("bootstrapping from SQL", () => {
   const sqlFrom = [{ configMap: "schema" }, { secret: "accounts", key: "users.sql" }];
 
-  test("runs a Job on the first instance's volume and then creates the instances", async () => {
+  test("runs a Job on the first instance's volume and then creates that instance", async () => {
     put("ConfigMap", "schema", { "1.sql": "CREATE TABLE t (a INT)", "2.sql": "INSERT INTO t VALUES (1)" });
     put("Secret", "accounts", { "users.sql": "Q1JFQVRFIFVTRVIgam9l", other: "" });
     await create(
@@ -49,7 +49,7 @@ describe("bootstrapping from SQL", () => {
     harness.finishJob(JOB, {});
     await harness.reconcile();
     expect(harness.kube.find(VOLUME)?.metadata.annotations?.["porpoise.dev/restored"]).toBe("sql");
-    expect(harness.listStatefulSetNames()).toEqual(["shop-0", "shop-1", "shop-2"]);
+    expect(harness.listStatefulSetNames()).toEqual(["shop-0"]);
   });
 
   test("waits for a missing ConfigMap or Secret key", async () => {

@@ -21,7 +21,7 @@ beforeEach(() => {
 });
 const mark = () => harness.kube.find(VOLUME)?.metadata.annotations?.["porpoise.dev/restored"];
 
-test("restores a backup by store and path with a Job, and then creates the instances", async () => {
+test("restores a backup by store and path with a Job, and then creates the first instance", async () => {
   await harness.createCluster(FROM_STORE);
   expect(harness.listStatefulSetNames()).toEqual([]);
   expect(harness.cluster().status?.phase).toBe("Restoring");
@@ -51,7 +51,7 @@ test("restores a backup by store and path with a Job, and then creates the insta
   await harness.reconcile();
   expect(mark()).toBe(PATH);
   expect(harness.jobs()).toEqual([]);
-  expect(harness.listStatefulSetNames()).toEqual(["shop-0", "shop-1", "shop-2"]);
+  expect(harness.listStatefulSetNames()).toEqual(["shop-0"]);
 });
 
 test("passes a point-in-time target to the Job and reports the result in an event and the status", async () => {
