@@ -61,7 +61,7 @@ import { initialiseFromSql } from "./dump/init";
 import { findLogicalBackup, restoreLogicalBackup } from "./dump/restore";
 import { runRestoreTest } from "./restoreTest/restoreTest";
 import { openBackupStore } from "./store/open";
-import { DEFAULT_STORE_LIMITS, TRANSFER_JOB_STORE_LIMITS } from "./store/requests";
+import { DEFAULT_STORE_LIMITS, TRANSFER_JOB_STORE_LIMITS, type StoreRequestLimits } from "./store/requests";
 import { openArchivedLogs } from "./archiver/search/archivedLogs";
 import type { BackupJobDependencies } from "./job/dependencies";
 import { addWarningsToResult } from "./job/warnings";
@@ -149,10 +149,15 @@ type CommandDependencies = Pick<BackupJobDependencies, "progress" | "signal">;
 
 const log = (text: string): void => console.error(`${new Date().toISOString()} ${text}`);
 
+const buildTransferLimits = ({ progress }: CommandDependencies): StoreRequestLimits => ({
+  ...TRANSFER_JOB_STORE_LIMITS,
+  onWait: (cause) => progress.setStoreProblem?.(cause),
+});
+
 /** Commands that need no store or open it themselves. */
 const STANDALONE_COMMANDS = {
   async init(config: InitJobConfig, dependencies: CommandDependencies): Promise<object> {
-    const store = config.store && (await openBackupStore(config.store, TRANSFER_JOB_STORE_LIMITS));
+    const store = config.store && (await openBackupStore(config.store, buildTransferLimits(dependencies)));
     await initialiseFromSql(config, { ...dependencies, store });
     return {};
   },
@@ -201,7 +206,7 @@ function findCommand(name: string): Commands<CommandDependencies>[string] | unde
   if (run === undefined) return (STANDALONE_COMMANDS as Commands<CommandDependencies>)[name];
   return async (config: StoreCommandConfig, dependencies: CommandDependencies) => {
     const store = await openBackupStore(config.store, {
-      ...(["list", "delete"].includes(name) ? DEFAULT_STORE_LIMITS : TRANSFER_JOB_STORE_LIMITS),
+      ...(["list", "delete"].includes(name) ? DEFAULT_STORE_LIMITS : buildTransferLimits(dependencies)),
       uploadConcurrency: config.parallel ?? 1,
       downloadConcurrency: config.store.kind === "directory" ? 1 : CONCURRENT_DOWNLOADS,
     });

@@ -26,6 +26,8 @@ export const JOB_PROGRESS_SCHEMA = objectSchema({
   bytesPerSecond: amount,
   /** The current item, such as "table 3 of 17, shop.orders". */
   part: maybe(truncatedStringSchema(160)),
+  /** Why a request to the store is being retried, such as "no response". */
+  storeProblem: maybe(truncatedStringSchema(40)),
   /** When the Job last made progress, in milliseconds since the epoch. Older releases omit this. */
   advancedAtMs: maybe(amount),
 });

@@ -18,6 +18,8 @@ export interface JobProgressTracker {
   setBytes(bytes: number, totalBytes?: number): void;
   /** Describes the current step of the phase for users. */
   describeStep?(part: string): void;
+  /** Reports why the Job waits for its store, or that it no longer does. */
+  setStoreProblem?(problem: string | undefined): void;
   /** Adds complete sentences to the warnings in the Job's result. They name objects, and never row values. */
   warn?(message: string): void;
   readonly warnings?: readonly string[];
@@ -47,6 +49,7 @@ export class JobProgressReporter implements JobProgressTracker {
   };
   private rateSamples = [{ bytes: 0, at: performance.now() }];
   private lastAdvance = { position: "", at: performance.now(), epochMs: Date.now() };
+  private storeProblem: string | undefined;
   private lastReported = "";
   private readonly timer = setInterval(() => void this.report(), REPORT_INTERVAL_MS).unref();
 
@@ -72,6 +75,10 @@ export class JobProgressReporter implements JobProgressTracker {
     this.currentProgress = { ...this.currentProgress, part };
   }
 
+  setStoreProblem(problem: string | undefined): void {
+    this.storeProblem = problem;
+  }
+
   warn(message: string): void {
     if (this.warnings.includes(message)) return;
     this.warnings.push(message);
@@ -87,6 +94,7 @@ export class JobProgressReporter implements JobProgressTracker {
     this.detectStall();
     const progress = {
       ...this.currentProgress,
+      storeProblem: this.storeProblem,
       bytesPerSecond: this.sampleRate(),
       advancedAtMs: this.lastAdvance.epochMs,
     };

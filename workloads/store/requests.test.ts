@@ -2,10 +2,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { classifyStoreError } from "./problems";
-import { StoreRequestRunner, type SdkAbortOptions } from "./requests";
+import { StoreRequestRunner, type SdkAbortOptions, type StoreRequestLimits } from "./requests";
 import { StoreSession } from "./session";
 
-const requests = (limits: { requestTimeoutMs?: number; retryTimeoutMs?: number }) =>
+const requests = (limits: Partial<StoreRequestLimits>) =>
   new StoreRequestRunner(
     { requestTimeoutMs: 1_000, retryTimeoutMs: 1_000, ...limits },
     classifyStoreError,
@@ -39,4 +39,12 @@ test("times out a store request, allowing extra time for its payload", async () 
   expect(performance.now() - begun).toBeGreaterThan(90);
   const late = (): Promise<string> => sleep(200, "late");
   expect(await requests({ requestTimeoutMs: 100 }).sendOnce(late, 1_000_000)).toBe("late");
+});
+
+test("reports the cause of a wait until the request has ended", async () => {
+  const causes: unknown[] = [];
+  await requests({ onWait: (cause) => causes.push(cause) }).retry(async (attempt) => {
+    if (attempt === 1) throw coded("ECONNRESET");
+  });
+  expect(causes).toEqual(["no response", undefined]);
 });

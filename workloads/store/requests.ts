@@ -16,6 +16,8 @@ export interface StoreRequestLimits {
   readonly uploadConcurrency?: number;
   /** The number of ranges of a large object that are downloaded concurrently. Defaults to 1. */
   readonly downloadConcurrency?: number;
+  /** Receives the cause before each pause between attempts, and undefined when a request has ended. */
+  readonly onWait?: (cause: StoreErrorCategory | undefined) => void;
 }
 
 /** An unresponsive store causes a failure after two minutes, or three while a part is being uploaded. */
@@ -64,7 +66,11 @@ export class StoreRequestRunner {
   }
 
   /** Calls `attempt` with 1, 2, … until it succeeds, fails permanently or runs out of time. */
-  async retry<T>(attempt: (number: number) => Promise<T>): Promise<T> {
+  retry<T>(attempt: (number: number) => Promise<T>): Promise<T> {
+    return this.repeat(attempt).finally(() => this.limits.onWait?.(undefined));
+  }
+
+  private async repeat<T>(attempt: (number: number) => Promise<T>): Promise<T> {
     const { session, limits } = this;
     const outageMs = session.hasSucceeded ? limits.outageTimeoutMs : undefined;
     const retried = [...TRANSIENT_CATEGORIES, ...(outageMs === undefined ? [] : LOGIN_CATEGORIES)];
@@ -85,6 +91,7 @@ export class StoreRequestRunner {
         // time.
         const isOver = number > 1 && performance.now() + pauseMs > end;
         if (isOver || !retried.includes(category)) throw error;
+        limits.onWait?.(category);
         await new Promise((resolve) => setTimeout(resolve, pauseMs));
       }
     }

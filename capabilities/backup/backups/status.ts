@@ -6,7 +6,12 @@ import type { MySQLBackup, MySQLBackupStatus } from "../../../api/kinds/mysqlbac
 import { formatQuantity } from "../../../api/kinds/quantity";
 import type { ClusterStoreEntry } from "../../../api/kinds/storeLocation";
 import { computeBackoffMs } from "../../../utils/backoff";
-import { ensureFullStop, formatJobProgress, type SuccessfulJobResult } from "../jobs/progress";
+import {
+  describeStoreWait,
+  ensureFullStop,
+  formatJobProgress,
+  type SuccessfulJobResult,
+} from "../jobs/progress";
 import { formatRfc3339 } from "../../../lib/kube/time";
 import { buildAttemptErrorCondition, findAttemptErrorCondition } from "../jobs/lastError";
 import { decideBackupTimes } from "./backupTimes";
@@ -129,7 +134,7 @@ export function buildRunningBackupStatus(
     ...shown,
     conditions: buildInProgressConditions(
       status,
-      { reason: "Running", message: describeActivity(status) },
+      { reason: "Running", message: describeActivity(status) + describeStoreWait(progress) },
       now,
     ),
   };

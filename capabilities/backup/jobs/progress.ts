@@ -47,8 +47,14 @@ export function describeJobProgress(jobState: UnfinishedJobState, activity: stri
   const { step = "", done = "", total, percent, left } = formatJobProgress(jobState.progress);
   const size = total === undefined ? done : `${done} of ${total}, ${percent ?? ""}`;
   const part = jobState.progress.part === undefined ? "" : ` ${jobState.progress.part}`;
-  return `${activity}: ${step}${part}, ${size}${left === undefined ? "" : `, about ${left} left`}.`;
+  return `${activity}: ${step}${part}, ${size}${left === undefined ? "" : `, about ${left} left`}.${describeStoreWait(jobState.progress)}`;
 }
+
+/** Returns a sentence with a leading space, or nothing if the store is responding. */
+export const describeStoreWait = (progress: JobProgress | undefined): string =>
+  progress?.storeProblem === undefined
+    ? ""
+    : ` A request to the backup store has failed (${progress.storeProblem}). The Job retries it for up to six minutes.`;
 
 export const describeRestoreProgress = (jobState: UnfinishedJobState, location: string): string =>
   describeJobProgress(jobState, `Restoring ${location}`);
