@@ -10,9 +10,10 @@ import type { ReconcileContext } from "../../core/reconciler/context";
 import { findMemberPod } from "./observe";
 
 /** A gang scheduler places no pod until the others exist. */
-const MAX_SCHEDULING_WAIT_MS = 60_000;
+const GANG_SCHEDULING_WAIT_MS = 60_000;
+const DEFAULT_SCHEDULER = "default-scheduler";
 
-/** Leaves out the members that must not be created until the first instance has a node. */
+/** Leaves out the members that must not start until the first instance has a node. */
 export function listMembersToApply(
   { cluster, initialised, now }: Pick<ReconcileContext, "cluster" | "initialised" | "now">,
   members: readonly DeclaredMember[],
@@ -20,7 +21,15 @@ export function listMembersToApply(
 ): readonly DeclaredMember[] {
   const first = members.find(({ kind }) => kind === "voter");
   if (!first || initialised || !bootstrapsWithData(cluster.spec) || isStopRequested(cluster)) return members;
-  const waitedMs = now.getTime() - Date.parse(existing.get(first.name)?.metadata.creationTimestamp ?? "");
-  if (findMemberPod(first.name, pods)?.spec?.nodeName || waitedMs > MAX_SCHEDULING_WAIT_MS) return members;
-  return members.filter((member) => member === first || existing.has(member.name));
+  if (!isAwaitingNode(findMemberPod(first.name, pods), now)) return members;
+  return members.filter((member) => member === first || existing.get(member.name)?.spec?.replicas === 1);
+}
+
+/** The status reports a pod that is rejected or cannot be scheduled. The other members are of no use without it. */
+function isAwaitingNode(pod: Pod | undefined, now: Date): boolean {
+  if (!pod?.spec) return true;
+  const { nodeName, schedulerName = DEFAULT_SCHEDULER, schedulingGates = [] } = pod.spec;
+  const mayAwaitOthers = schedulerName !== DEFAULT_SCHEDULER || schedulingGates.length > 0;
+  const ageMs = now.getTime() - Date.parse(pod.metadata.creationTimestamp ?? "");
+  return !nodeName && !(mayAwaitOthers && ageMs > GANG_SCHEDULING_WAIT_MS);
 }
