@@ -125,6 +125,13 @@ describe.each(["s3", "azure", "gcs"] as const)(
   },
 );
 
+test("an access key that Versity Gateway does not know is not reported as a missing bucket", async () => {
+  const server = await startServer("s3");
+  server.respond = () => buildStoreErrorResponse(404, "XAdminUserNotFound");
+  const store = await openBackupStore(server.config, LIMITS);
+  await expect(store.put("a", Readable.from([Buffer.alloc(1)]))).rejects.toThrow("credentials were rejected");
+});
+
 test("a download outlasts a store that sends only headers for a while", async () => {
   const server = await startServer("s3");
   server.respond = (request) => respondPartly(request, server.requests.length > 6 ? 10 : 0);

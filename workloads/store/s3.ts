@@ -44,6 +44,8 @@ const PROBLEMS: Readonly<Record<string, StoreErrorCategory>> = {
   NoSuchKey: "no object",
   NoSuchBucket: "missing",
   InvalidAccessKeyId: "credentials",
+  // Versity Gateway reports an unknown access key with status 404.
+  XAdminUserNotFound: "credentials",
   SignatureDoesNotMatch: "credentials",
   InvalidToken: "credentials",
   InvalidTokenId: "credentials",
