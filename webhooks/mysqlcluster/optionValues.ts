@@ -39,7 +39,8 @@ export function validateOptionValue(
   const seconds = parseIntendedSeconds(key, value);
   const [violation] = violations;
   if (violation) {
-    const remedy = seconds === undefined ? violation.remedy : `Set ${seconds}.`;
+    const unit = /^clone_max_\w+_bandwidth$/.test(toBareOptionName(key)) ? "The unit is MiB/s. " : "";
+    const remedy = seconds === undefined ? unit + violation.remedy : `Set ${seconds}.`;
     return [rejectField(path, violation.problem, { got: violation.got, remedy })];
   }
   if (seconds === undefined) return [];

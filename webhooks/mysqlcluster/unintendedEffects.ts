@@ -162,7 +162,7 @@ function warnBackups(spec: Spec, status: MySQLCluster["status"]): ValidationProb
     ...adviseIf(
       stores.length > 0 && resolveArchiveSettings(spec) === undefined && status?.backup?.last === undefined,
       "backup.stores",
-      "a store takes no backups by itself, so nothing can be restored yet. Create a MySQLBackupSchedule.",
+      "a store takes no backups by itself, so this cluster has none yet. Create a MySQLBackupSchedule.",
     ),
     ...adviseIf(
       bytesPerSecond < 1_000_000,

@@ -35,13 +35,17 @@ export async function reviewRestoredData(
   if (encryption || isFromDump) await warnAboutWideStrings(server, options ?? sourceOptions, progress);
   // A replica runs no events, and its source resolves the transactions.
   if (joins === true || follows === true) return;
+  await warnAboutPreparedTransactions(server, progress);
+  for (const warning of await server.inOneSession((query) => reviewRestoredEvents(query, { holdEvents })))
+    progress.warn?.(warning);
+}
+
+async function warnAboutPreparedTransactions(server: JobMysqld, progress: JobProgressTracker): Promise<void> {
   const prepared = await server.query(LIST_PREPARED_XA_SQL);
   if (prepared.length > 0)
     progress.warn?.(
       `The restored data has prepared XA transactions, which hold their locks until you run XA COMMIT or XA ROLLBACK: ${prepared.map(formatXid).join("; ")}.`,
     );
-  for (const warning of await server.inOneSession((query) => reviewRestoredEvents(query, { holdEvents })))
-    progress.warn?.(warning);
 }
 
 /** Reviews a scratch server from which tables or `databases` are copied. Prepared transactions would block that. */

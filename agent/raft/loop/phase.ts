@@ -129,7 +129,7 @@ function describeJoining(state: RaftState): string {
   if (intent.initialised) return `${witness}waiting for the primary to add this member to the cluster`;
   if (mysqld !== "running" && !dataless) {
     const cause = getStartOrPromotionError(state);
-    return cause === undefined ? "initialising the data directory and starting mysqld" : `${cause}; retrying`;
+    return cause === undefined ? "preparing the data directory and starting mysqld" : `${cause}; retrying`;
   }
   const self = getInstanceName(durable.memberId);
   if (state.restored === true)

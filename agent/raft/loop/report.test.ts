@@ -82,7 +82,7 @@ const phases: { name: string; state: RaftState; lagMs?: number; phase: string }[
   {
     name: "bootstrap, mysqld not up",
     state: voter({ on: { config: undefined }, intent, mysqld: "starting" }),
-    phase: "initialising the data directory and starting mysqld",
+    phase: "preparing the data directory and starting mysqld",
   },
   {
     name: "bootstrap from a backup",

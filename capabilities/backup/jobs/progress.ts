@@ -54,7 +54,7 @@ export function describeJobProgress(jobState: UnfinishedJobState, activity: stri
 export const describeStoreWait = (progress: JobProgress | undefined): string =>
   progress?.storeProblem === undefined
     ? ""
-    : ` A request to the backup store has failed (${progress.storeProblem}). The Job retries it for up to six minutes.`;
+    : ` A request to the backup store has failed (${progress.storeProblem}). The Job is retrying it.`;
 
 export const describeRestoreProgress = (jobState: UnfinishedJobState, location: string): string =>
   describeJobProgress(jobState, `Restoring ${location}`);

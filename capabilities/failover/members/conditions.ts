@@ -243,6 +243,10 @@ function describeSingleCopy({ members: { leader } }: ClusterStatusContext): stri
   return voters.length - witnesses.length === 1 ? ` New commits have only one copy, on ${leader?.name}.` : "";
 }
 
+/** Without a quorum, a further failure is not the concern. */
+const describeNextFailure = (spare: number): string =>
+  spare < 0 ? "" : " The cluster cannot tolerate another failure.";
+
 /** A group may be unable to restart although a majority responds. */
 const countSpareVoters = ({ members }: ClusterStatusContext, available: number): number =>
   members.needsRecovery ? -1 : available - members.quorum.needed;
@@ -278,7 +282,7 @@ function evaluateFaultTolerance(facts: ClusterStatusContext): ConditionFinding {
   const count = describeLiveVoters({ voters, needed, alive: available });
   if (spare < 1) {
     const out = voters < desiredVoters ? ` (the spec requests ${desiredVoters})` : "";
-    const text = `${count}${out}.${problems}${describeSingleCopy(facts)} The cluster cannot tolerate another failure.`;
+    const text = `${count}${out}.${problems}${describeSingleCopy(facts)}${describeNextFailure(spare)}`;
     const reason = isSpareVoterRestarting(facts, spare) ? "Restarting" : "NoSpareVoter";
     return falseCondition("FaultTolerant", reason, text);
   }
