@@ -1,6 +1,7 @@
 /** Helpers for the reconfigure operation, which writes options into `spec.config` and can revert them. */
 import type { MysqlOptionValue } from "../kinds/mysqlcluster";
 import { toBareOptionName } from "../mysql/options";
+import { removeOptionModifier, resolveOptionSpellings } from "../mysql/optionSpellings";
 
 export type SpecConfig = Readonly<Record<string, MysqlOptionValue>>;
 
@@ -9,10 +10,26 @@ export type SpecConfig = Readonly<Record<string, MysqlOptionValue>>;
  * max_connections are the same option, which the spec may contain only once.
  */
 export function matchOptionSpelling(config: SpecConfig, changes: SpecConfig): SpecConfig {
-  const known = new Map(Object.keys(config).map((key) => [toBareOptionName(key), key]));
+  const known = new Map(Object.keys(config).map((key) => [toPlainName(key), key]));
   return Object.fromEntries(
-    Object.entries(changes).map(([key, value]) => [known.get(toBareOptionName(key)) ?? key, value]),
+    Object.entries(changes).map(([key, value]) => respell(key, value, known.get(toPlainName(key)) ?? key)),
   );
+}
+
+const toPlainName = (key: string): string => toBareOptionName(removeOptionModifier(key));
+
+/** Returns undefined unless the entry turns its option on or off. */
+function readSwitch(key: string, value: MysqlOptionValue): boolean | undefined {
+  const text = String(Object.values(resolveOptionSpellings({ [key]: value }))[0]);
+  return /^(on|off|true|false|1|0)$/i.test(text) ? /^(on|true|1)$/i.test(text) : undefined;
+}
+
+/** A prefix such as skip- inverts the value. Admission rejects a value that the other spelling cannot express. */
+function respell(key: string, value: MysqlOptionValue, spelling: string): [string, MysqlOptionValue] {
+  if (toBareOptionName(key) === toBareOptionName(spelling)) return [spelling, value];
+  const isOn = readSwitch(key, value);
+  const equivalent = [true, false].find((one) => isOn !== undefined && readSwitch(spelling, one) === isOn);
+  return equivalent === undefined ? [key, value] : [spelling, equivalent];
 }
 
 /** Serialises a value for the operation's status, which stores only strings. An unset option is "null". */
