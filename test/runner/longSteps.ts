@@ -13,6 +13,15 @@ import type { TestStepOutcome } from "./summary";
 const RELEASES = ["23bafbb", "c43395c4", "182b52a9", "72e30824", "87626221"];
 const STARTS_ON_MYSQL_8_0 = /updates\/(seriesUpgrade|upgradePath|upgradeRollback)\./;
 
+/** The variables that name programs from outside the checkout, and the tests that need each. */
+const OUTSIDE_PROGRAMS = {
+  PROXYSQL: "proxysql",
+  VELERO: "velero",
+  ISTIOD: "istiod",
+  UDS_CORE: "udsCore",
+  GH_OST: "ghOst",
+};
+
 /** Each pattern is matched against `file > title`. */
 const SKIP_REASONS: readonly (readonly [RegExp, string])[] = [
   [/ > .*ProxySQL/, "PROXYSQL is not set to a ProxySQL binary"],
@@ -50,8 +59,8 @@ function defineFileStep(project: string, file: string, series?: string): TestSte
     name,
     defineVitestStep(project, 90, { files: [file], environment: series ? [`MYSQL=${series}`] : [] }),
   );
-  const program = ["ProxySQL", "Velero"].find((one) => file.includes(`/${one.toLowerCase()}`));
-  return program ? requireProgram(program, step) : step;
+  const [variable] = Object.entries(OUTSIDE_PROGRAMS).find(([, test]) => file.includes(`/${test}`)) ?? [];
+  return variable ? requireProgram(variable, step) : step;
 }
 
 const defineFileSteps = (project: string, folder: string, series?: string): TestStep[] =>
@@ -79,13 +88,13 @@ const defineMakeStep = (args: string, minutes: number): TestStep =>
   defineCommandStep(`make ${args}`, minutes, "make", ...args.split(" "));
 
 /**
- * Skips the step unless the variable with the program's name is set. The skipped step has its own name, so a
+ * Skips the step unless the variable with the program's path is set. The skipped step has its own name, so a
  * resumed run with the program does not take it for a pass.
  */
-function requireProgram(program: string, step: TestStep): TestStep {
-  if (process.env[program.toUpperCase()]) return step;
-  const outcome = explainSkippedTests({ passed: 0, failed: 0, skipped: [`${step.name} > ${program}`] });
-  return { name: `${step.name} without ${program}`, timeoutMinutes: 0, run: () => Promise.resolve(outcome) };
+function requireProgram(variable: string, step: TestStep): TestStep {
+  if (process.env[variable]) return step;
+  const outcome = { passed: 0, failed: 0, skipped: [`${step.name} (${variable} is not set)`] };
+  return { name: `${step.name} without ${variable}`, timeoutMinutes: 0, run: () => Promise.resolve(outcome) };
 }
 
 /** The steps that need the sandbox come last, because even an idle sandbox takes CPU time from other tests. */
@@ -120,7 +129,7 @@ export const listLongTestSteps = (): readonly TestStep[] => [
   defineMakeStep("test-backup-faults N=40 SEED=1 MYSQL=8.4", 120),
   ...["volume", "s3"].map((store) => defineMakeStep(`test-backup-faults N=30 SEED=1 STORE=${store}`, 90)),
   defineMakeStep("test-proxy-faults N=30 SEED=1", 60),
-  requireProgram("ProxySQL", defineMakeStep("test-proxy-faults N=30 SEED=1 PROXY=proxysql", 60)),
+  requireProgram("PROXYSQL", defineMakeStep("test-proxy-faults N=50 SEED=1 PROXY=proxysql", 60)),
   defineMakeStep("test-statements", 90),
   defineMakeStep("test-round-trip CASES=100", 120),
   defineMakeStep("test-round-trip CASES=20 SEED=101 MYSQL=8.4", 40),
