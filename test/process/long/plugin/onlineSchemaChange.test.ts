@@ -109,7 +109,7 @@ test("the documented recipe pauses while a replica lags, and then changes the ta
   await transaction.query("BEGIN");
   await transaction.query("SELECT 1 FROM app.orders LIMIT 1");
   let output = "";
-  schemaChange = await startInToolbox(findCodeBlock("--execute"));
+  schemaChange = await startInToolbox(findCodeBlock("--recursion-method"));
   schemaChange.stdout?.on("data", (chunk: Buffer) => (output += chunk.toString()));
   const closed = once(schemaChange, "close");
   const waitForOutput = async (pattern: RegExp): Promise<void> => {
