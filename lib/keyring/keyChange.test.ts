@@ -22,6 +22,12 @@ test.each([
   `keyring: ${NEW}`,
   `{"data":{"keyring":"${NEW}"}}`,
   "<html>\n<h1>502 Bad Gateway</h1>\n</html>",
+  "'openssl' is not recognized as an internal or external command,",
+  "No such file or directory",
+  "$(openssl rand -base64 32)",
+  "`openssl rand -hex 32`",
+  "$MYSQL_KEYRING_KEY",
+  "%MYSQL_KEYRING_KEY%",
   "{{ .Data.data.keyring }}",
 ])("the output %j is suspect, and replaces no key even during a rotation", (text) => {
   for (const source of [FILE, SECRET]) {

@@ -7,7 +7,8 @@ import { describeUserKey } from "./userKey";
 type KeyForm = "error" | "json" | "fields" | "markup" | "phrase" | "opaque";
 
 const ERROR_WORDS =
-  /(?<![a-z0-9])(errors?|denied|forbidden|unauthori[sz]ed|unavailable|failed|refused|not found)(?![a-z0-9])/i;
+  /(?<![a-z0-9])(errors?|denied|forbidden|unauthori[sz]ed|unavailable|failed|refused|not (found|recogni[sz]ed)|no such)(?![a-z0-9])/i;
+const UNEXPANDED_BY_SHELL = /^(\$\{.*\}|\$\(.* .*\)|`.* .*`|\$[A-Z_]+|%[A-Z_]+%)$/s;
 /** Hexadecimal digits, a UUID or Base64, which tools wrap into long lines. */
 const isEncodedKey = (text: string): boolean =>
   /^[\w+/=-]+$/.test(text.replace(/(?<=\S{60})\r?\n/g, "")) && /\d/.test(text) && !/=[^=]/.test(text);
@@ -20,7 +21,7 @@ function classifyKey(key: Buffer): KeyForm {
   if (/^[[{][\s[{]*"/.test(trimmed)) return "json";
   // The Vault Agent Injector's default template writes these.
   if (/^([\w.-]+: |map\[)/.test(trimmed)) return "fields";
-  if (/^(<.*>|(\{\{|\$\{).*\})$/s.test(trimmed)) return "markup";
+  if (/^(<.*>|\{\{.*\})$/s.test(trimmed) || UNEXPANDED_BY_SHELL.test(trimmed)) return "markup";
   return /\s|^".*"$|^[a-z_]+=[\w+/]+=*$/i.test(text) ? "phrase" : "opaque";
 }
 

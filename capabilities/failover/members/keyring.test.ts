@@ -27,7 +27,7 @@ test("reports nothing if all members use the same key or encryption is off", () 
 test("reports a missing key Secret while all members are still running", () => {
   const problem = "Secret vault is missing, or has no key";
   expect(formatConditions(ENCRYPTED, { closedBy: "a", problem }, { closedBy: "a", problem })).toEqual([
-    `Stalled SecretIncomplete: ${problem}. Restore the key, or shop-0, shop-1 will be unable to restart.`,
+    `Stalled SecretIncomplete: ${problem}. Restore the key, or shop-0, shop-1 may be unable to restart.`,
   ]);
 });
 

@@ -31,7 +31,7 @@ function reportUnusableKey(members: readonly MemberStatus[]): ConditionFinding[]
   return [
     stalledCondition(
       "SecretIncomplete",
-      `${first.keyring?.problem}. Restore the key, or ${names} will be unable to restart.`,
+      `${first.keyring?.problem}. Restore the key, or ${names} may be unable to restart.`,
     ),
   ];
 }
