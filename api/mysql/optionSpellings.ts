@@ -56,5 +56,7 @@ function removeQuotes(key: string, value: string): string {
   const inner = /^(["'])(.*)\1$/.exec(value)?.[2];
   if (inner === undefined || isReservedOption(key) || canonicaliseOptionName(key).startsWith("loose_"))
     return value;
+  // No time zone has quotes in its name.
+  if (toBareOptionName(key) === "default_time_zone") return inner;
   return (findMysqlOptionInfo(key)?.type ?? "text") === "text" ? value : inner;
 }

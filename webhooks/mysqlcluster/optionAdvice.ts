@@ -80,8 +80,18 @@ export function warnIneffectiveOptions(spec: DefaultedMySQLClusterSpec): Validat
       const text = renderOptionValue(key, value, server.memoryBytes).replace(/^(["'])(.*)\1$/, "$2");
       return checks.flatMap((check) => check({ ...server, name, text, version }) || []);
     });
-    return problems.slice(0, 1).map((problem) => adviseOnField(["spec", "config", key], problem));
+    return [...problems, ...checkQuotes(key, value)]
+      .slice(0, 1)
+      .map((problem) => adviseOnField(["spec", "config", key], problem));
   });
+}
+
+/** my.cnf's quotes have already been removed from the options that are not text. */
+function checkQuotes(key: string, value: unknown): string[] {
+  const { type, isDynamic } = findMysqlOptionInfo(key) ?? {};
+  return type === "text" && isDynamic && /^(["']).*\1$/.test(String(value))
+    ? ["is quoted as in my.cnf, but MySQL takes the quotes as part of the value. Remove them."]
+    : [];
 }
 
 /** Only a `loose_` option can be unknown here. A name with a dot belongs to a component. */

@@ -137,7 +137,9 @@ function checkSet(allowedValues: readonly string[], text: string): Violation | u
   if (unknownValue === undefined) return undefined;
   return {
     problem: `accepts only ${formatAllowedValues(allowedValues, ", ")}`,
-    remedy: suggestClosest(allowedValues, unknownValue) ?? `Remove ${unknownValue}.`,
+    remedy: /^\s|\s$/.test(unknownValue)
+      ? "Remove the spaces."
+      : (suggestClosest(allowedValues, unknownValue) ?? `Remove ${unknownValue}.`),
   };
 }
 

@@ -40,6 +40,7 @@ describe("advice on a cluster", () => {
     [`${LIMIT}, config: { innodb_buffer_pool_size: 2G }`, "Set 1024M or less"],
     [`readReplicas: [{ name: bi, ${LIMIT} }], config: { innodb_buffer_pool_size: 80% }`, "2Gi memory limit"],
     [`${LIMIT}, config: { sort_buffer_size: 1G }`, "can fill the 2Gi"],
+    [`config: { init_connect: "'SET NAMES utf8mb4'" }`, "Remove them"],
     ["config: { lower_case_table_names: 2 }", "MySQL uses 0"],
     ["config: { innodb_page_size: 10000 }", "Use 4K"],
     ["config: { innodb_flush_method: O_DIRET }", "O_DIRECT"],
@@ -92,6 +93,7 @@ describe("spellings of options", () => {
   test.each([
     ["skip-external-locking: true", { external_locking: "OFF" }],
     ["disable_local_infile: 'OFF'", { local_infile: "ON" }],
+    [`default_time_zone: "'+00:00'"`, { default_time_zone: "+00:00" }],
     ["skip-host-cache: true", { host_cache_size: "0" }],
     [`sql_mode: '"ANSI"'`, { sql_mode: "ANSI" }],
     ["enable-federated: 1", { federated: "ON" }],
@@ -111,6 +113,7 @@ describe("spellings of options", () => {
   });
 
   test.each([
+    ["config: { sql_mode: 'STRICT_TRANS_TABLES, NO_ZERO_DATE' }", "Remove the spaces"],
     ["config: { skip-log-bin: true }", "skip-log-bin: is managed by Porpoise"],
     ["config: { skip-max-connections: true }", "unknown to MySQL"],
     ["config: { skip-autocommit: maybe }", "Use autocommit: false"],
