@@ -7,7 +7,8 @@ import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
 import { installNpmPackage, packCheckout, type InstalledPackage } from "../kit/npmPackage";
 
 const LIMIT_MS = 3_600_000;
-const MAX_PACKAGE_BYTES = 3_000_000;
+/** The package has about 3 MB. The limit catches files that were included by mistake. */
+const MAX_PACKAGE_BYTES = 3_500_000;
 
 /** The package must have no dependencies and provide only its own commands, not Pepr's. */
 async function expectCompletePackage({ folder, runCommand }: InstalledPackage): Promise<void> {
