@@ -7,6 +7,7 @@ import { MYSQLBACKUP_KIND } from "../../api/kinds/mysqlbackup";
 import { MYSQLBACKUPSTORE_KIND } from "../../api/kinds/mysqlbackupstore";
 import { MYSQLCLUSTER_KIND } from "../../api/kinds/mysqlcluster";
 import { MYSQLOPERATION_KIND } from "../../api/kinds/mysqloperation";
+import { MYSQLRESTORE_KIND } from "../../api/kinds/mysqlrestore";
 import { API_VERSION } from "../../api/kinds/names";
 import type { RbacPermission } from "../../api/kinds/permissions";
 import { REQUEST_HISTORY_NAME } from "../../api/wire/requestHistory";
@@ -24,9 +25,9 @@ export const ADMISSION_PERMISSIONS: readonly RbacPermission[] = [
   },
   {
     apiVersion: API_VERSION,
-    kinds: [MYSQLOPERATION_KIND],
+    kinds: [MYSQLOPERATION_KIND, MYSQLRESTORE_KIND],
     verbs: ["list"],
-    reason: "detects an operation that is already running",
+    reason: "detects an operation or restore that is already running",
   },
   {
     apiVersion: API_VERSION,
