@@ -59,6 +59,7 @@ export const UNEXERCISED_PERMISSIONS: Readonly<Record<string, string>> = {
   "batch/jobs list": "checks whether a Job still uses a bundle ConfigMap",
   "authorization.k8s.io/localsubjectaccessreviews create":
     "needed for a replica cluster or a clone in another namespace",
+  "porpoise.dev/mysqlclusters list": "admission lists them only when a cluster no longer allows a namespace",
   "configmaps get": "admission reads the request history only for objects from a GitOps tool",
   "resourcequotas list": "checked before a volume is expanded",
   "events get": "increments the count of an event that recurs within an hour",

@@ -31,6 +31,12 @@ export const ADMISSION_PERMISSIONS: readonly RbacPermission[] = [
   },
   {
     apiVersion: API_VERSION,
+    kinds: [MYSQLCLUSTER_KIND],
+    verbs: ["list"],
+    reason: "names the approvals that end when a cluster no longer allows a namespace",
+  },
+  {
+    apiVersion: API_VERSION,
     kinds: ADMISSION_CACHED_KINDS,
     verbs: ["list", "watch"],
     reason:
