@@ -1,4 +1,5 @@
 /** The application's data, and a query that shows whether a copy of it is complete. */
+import type { RowDataPacket } from "mysql2/promise";
 import { API_VERSION, resourceNames } from "../../api/kinds/names";
 import { connectWithCredentials, readApplicationCredentials } from "../kit/clients/access";
 import { runSysbench } from "../kit/clients/sysbench";
@@ -19,6 +20,22 @@ export const SYSBENCH_USER = {
     grants: [{ scope: "app.*", preset: "owner" }],
   },
 };
+
+export const ADMINISTRATOR = {
+  ...SYSBENCH_USER,
+  metadata: { name: "dba", namespace: ENDURANCE_CLUSTER.namespace },
+  spec: { cluster: ENDURANCE_CLUSTER.name, grants: [{ scope: "*.*", preset: "admin" }] },
+};
+
+/** Runs the statement on the primary unless `ip` is given. */
+export async function queryAsAdministrator(sql: string, ip?: string): Promise<RowDataPacket[]> {
+  const { username: user = "", password = "" } = await readSecret(ENDURANCE_CLUSTER.namespace, "dba-mysql");
+  const host = ip ?? (await readServiceEndpoints(ENDURANCE_CLUSTER, "primary")).addresses[0];
+  if (host === undefined) throw new Error("there is no primary");
+  const access = { ...(await readApplicationCredentials(ENDURANCE_CLUSTER)), user, password };
+  const connection = await connectWithCredentials(access, host, 10_000);
+  return (await connection.query<RowDataPacket[]>(sql).finally(() => connection.destroy()))[0];
+}
 
 /** Reads the Secrets for each run, so that it follows rotations. */
 export async function runSysbenchOn(host: string, args: readonly string[], signal?: AbortSignal) {

@@ -7,14 +7,18 @@ import { applyManifests, kubectl, kubectlJson } from "../../sandbox/kube";
 import { waitForHealthyCluster } from "../kit/cluster/read";
 import { getPrimaryAndTerm } from "../kit/faults/incident";
 import { sleep, waitFor } from "../kit/waits";
-import { ENDURANCE_CLUSTER } from "./dataset";
+import { ENDURANCE_CLUSTER, queryAsAdministrator } from "./dataset";
 import type { IncidentKind, PlannedIncident } from "./plan";
+import { cancelInPlaceRestore, recoverDroppedTable } from "./restores";
 import type { FinishedIncident } from "./verdict";
 
 const { namespace, name: cluster } = ENDURANCE_CLUSTER;
 /** Long enough to clone an instance on a busy machine. */
 export const RECOVERY_TIMEOUT_MS = 600_000;
 const SLOW_DISK_WRITES_PER_SECOND = 30;
+/** Each of these gets a GTID on a replica, although it changes no data. */
+const REPLICA_STATEMENTS = ["FLUSH STATUS", "FLUSH TABLES bulk_updates"];
+const STALLS = { count: 4, pauseMs: 5_000 };
 
 /** Returns the operation's name. */
 async function createOperation(spec: Omit<MySQLOperation["spec"], "cluster">): Promise<string> {
@@ -41,6 +45,8 @@ interface IncidentTarget {
   /** As "namespace/name". */
   readonly pod: string;
   readonly node: string;
+  readonly ip: string;
+  readonly durationMs: number;
   readonly storePid: number;
   /** Injects a fault, and reverts it after the planned duration. */
   readonly hold: (inject: () => unknown, revert: () => unknown) => Promise<void>;
@@ -85,6 +91,17 @@ const INJECTORS: Readonly<Record<IncidentKind, (target: IncidentTarget) => Promi
     ),
   "controller-deleted": () => deletePods("pepr-system", "app=pepr-porpoise-watcher"),
   "archiver-deleted": () => deletePods(namespace, `${LABEL.component}=archive`),
+  "statements-on-replica": async ({ ip }) => {
+    for (const sql of REPLICA_STATEMENTS) await queryAsAdministrator(sql, ip);
+  },
+  "repeated-stalls": async (target) => {
+    for (let stall = 0; stall < STALLS.count; stall++) {
+      await INJECTORS["pod-frozen"](target);
+      await sleep(STALLS.pauseMs);
+    }
+  },
+  "restore-cancelled": ({ durationMs }) => cancelInPlaceRestore(durationMs),
+  "table-recovered": recoverDroppedTable,
 };
 
 /** The cluster can look healthy for this long after a fault. */
@@ -109,6 +126,8 @@ export async function runIncident(
   await INJECTORS[plan.kind]({
     pod: `${namespace}/${pod?.name}`,
     node: pod?.node ?? "",
+    ip: pod?.ip ?? "",
+    durationMs: plan.durationMs,
     storePid,
     async hold(inject, revert) {
       try {

@@ -40,6 +40,7 @@ import { sleep, waitFor } from "../kit/waits";
 import { loadProductionExample } from "../samples/productionExample";
 import type { LoadTaskResult } from "./applicationLoad";
 import {
+  ADMINISTRATOR,
   buildCompletenessQuery,
   countDocuments,
   ENDURANCE_CLUSTER,
@@ -48,7 +49,7 @@ import {
 } from "./dataset";
 import { RECOVERY_TIMEOUT_MS, runIncident } from "./incidents";
 import { EnduranceObserver } from "./observer";
-import { planIncidents } from "./plan";
+import { INCIDENT_INTERVAL_MS, planIncidents } from "./plan";
 import { checkRecoveryPoint, readWrittenRows } from "./recovery";
 import {
   buildAvailabilityRows,
@@ -74,7 +75,7 @@ const runMs = minutes * MINUTE_MS;
 const documents = countDocuments(gib);
 /** A short run has the same events at a higher rate. */
 const backupMinutes = Math.min(15, Math.ceil(minutes / 5));
-const incidentIntervalMs = Math.min(4 * MINUTE_MS, Math.max(MINUTE_MS / 2, runMs / 26));
+const incidentIntervalMs = Math.min(INCIDENT_INTERVAL_MS, Math.max(MINUTE_MS / 2, runMs / 34));
 
 const { namespace } = ENDURANCE_CLUSTER;
 const problems: string[] = [];
@@ -91,7 +92,12 @@ async function createCluster({ manifest }: ProductionSandbox): Promise<void> {
   const backup = { ...cluster.spec?.backup, archive: { keep: "1h" } };
   // As in the example, the buffer pool gets half of the memory.
   const resources = { requests: { cpu: "100m", memory: "2Gi" }, limits: { memory: "2Gi" } };
-  await applyManifests([{ ...cluster, spec: { ...cluster.spec, backup, resources } }, user, SYSBENCH_USER]);
+  await applyManifests([
+    { ...cluster, spec: { ...cluster.spec, backup, resources } },
+    user,
+    SYSBENCH_USER,
+    ADMINISTRATOR,
+  ]);
   await waitForHealthyCluster(ENDURANCE_CLUSTER, { deadlineMs: RECOVERY_TIMEOUT_MS });
   await kubectl(["-n", namespace, "wait", "mysqlusers", "--all", "--for=condition=Ready", "--timeout=25s"]);
   await runTimedStep(`${gib} GiB loaded`, () => loadDataset(documents));

@@ -5,7 +5,7 @@ interface IncidentTraits {
   /** The range of the fault's duration in seconds. Absent for a fault that happens once. */
   readonly seconds?: readonly [min: number, max: number];
   /** The instance that it affects. Absent if it affects none. */
-  readonly target?: "primary" | "either";
+  readonly target?: "primary" | "replica" | "either";
   /** A restart would hide a leak, so such an incident happens only in the first half of the run. */
   readonly restartsOurProcess?: true;
 }
@@ -25,7 +25,15 @@ const INCIDENTS = {
   "store-frozen": { seconds: [30, 90] },
   "controller-deleted": { restartsOurProcess: true },
   "archiver-deleted": { restartsOurProcess: true },
+  "statements-on-replica": { target: "replica" },
+  "repeated-stalls": { target: "primary", seconds: [1, 4] },
+  // The swap cannot begin this soon.
+  "restore-cancelled": { seconds: [1, 6] },
+  "table-recovered": {},
 } as const satisfies Record<string, IncidentTraits>;
+
+/** At this interval, the first half of a full run has every kind of incident. */
+export const INCIDENT_INTERVAL_MS = 225_000;
 
 export type IncidentKind = keyof typeof INCIDENTS;
 
@@ -62,7 +70,7 @@ export function planIncidents(seed: number, runMs: number, intervalMs: number): 
       .slice(0, count)
       .map((kind, index): PlannedIncident => {
         const { target, seconds: [min, max] = [0, 0] } = traits[kind];
-        const isOnPrimary = target === "primary" || random() < PRIMARY_SHARE;
+        const isOnPrimary = target === "primary" || (target === "either" && random() < PRIMARY_SHARE);
         return {
           kind,
           offsetMs: Math.round((half * runMs) / 2 + (index + random() / 2) * intervalMs),

@@ -1,17 +1,17 @@
 import { expect, test } from "vitest";
 import type { WriteLogEntry } from "../kit/clients/outage";
-import { planIncidents } from "./plan";
+import { INCIDENT_INTERVAL_MS, planIncidents } from "./plan";
 import { checkRecoveredRows, listUsageTrends, listWriteOutages, type UsageSample } from "./verdict";
 
 const RUN_MS = 130 * 60_000;
 
 test("a full run has every kind of incident, and restarts our processes only in its first half", () => {
-  const plan = planIncidents(1, RUN_MS, 240_000);
-  expect(plan).toEqual(planIncidents(1, RUN_MS, 240_000));
-  expect(plan).not.toEqual(planIncidents(2, RUN_MS, 240_000));
-  expect(new Set(plan.map(({ kind }) => kind)).size).toBe(13);
+  const plan = planIncidents(1, RUN_MS, INCIDENT_INTERVAL_MS);
+  expect(plan).toEqual(planIncidents(1, RUN_MS, INCIDENT_INTERVAL_MS));
+  expect(plan).not.toEqual(planIncidents(2, RUN_MS, INCIDENT_INTERVAL_MS));
+  expect(new Set(plan.map(({ kind }) => kind)).size).toBe(17);
   const late = plan.filter(({ offsetMs }) => offsetMs >= RUN_MS / 2);
-  expect(late).toHaveLength(16);
+  expect(late).toHaveLength(17);
   expect(late.filter(({ kind }) => /deleted|node|agent|api-server/.test(kind))).toEqual([]);
 });
 
