@@ -53,5 +53,5 @@ test("throughput ratios compare samples from the same round", () => {
     sample("porpoise", 1, 45),
     sample("porpoise", 2, 9),
   ];
-  expect(computeThroughputRatios(samples, "porpoise", "alone", 8)).toEqual([0.8, 0.9]);
+  expect(computeThroughputRatios(samples, ["porpoise", "alone"], 8)).toEqual([0.8, 0.9]);
 });

@@ -2,6 +2,7 @@
 import { sleep } from "../../kit/waits";
 import { computeCpuUtilisation, readCpuTicks } from "../cpuTicks";
 
+const TICK_MS = 10;
 const SAMPLE_MS = 500;
 /** Tolerated utilisation above the idle level. One busy applier adds 0.5 on two cores. */
 const MARGIN = 0.15;
@@ -12,6 +13,15 @@ export async function measureCpuUtilisation(ms: number): Promise<number> {
   const before = readCpuTicks();
   await sleep(ms);
   return computeCpuUtilisation(before, readCpuTicks());
+}
+
+/** Returns a function that reads the CPU time, in milliseconds, that the machine has used above its idle level. */
+export function startCpuMeter(idleUtilisation: number): () => number {
+  const before = readCpuTicks();
+  return () => {
+    const after = readCpuTicks();
+    return (computeCpuUtilisation(before, after) - idleUtilisation) * (after.total - before.total) * TICK_MS;
+  };
 }
 
 /**

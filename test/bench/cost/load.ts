@@ -21,6 +21,8 @@ export interface WriteLoadRequest extends ApplicationCredentials {
 export interface WriteLoadResult {
   readonly commitsPerSecond: number;
   readonly latencyMs: Percentiles;
+  /** Includes the warm-up. */
+  readonly totalCommits: number;
 }
 
 const TABLE = "porpoise_load";
@@ -38,26 +40,27 @@ export async function runWriteLoad(request: WriteLoadRequest): Promise<WriteLoad
     );
     const from = performance.now() + request.warmUpMs;
     const to = from + request.durationMs;
-    const latencies = (await Promise.all(connections.map((one) => runWriter(one, from, to)))).flat();
+    const commits = (await Promise.all(connections.map((one) => runWriter(one, to)))).flat();
+    const latencies = commits.filter(({ startedAt }) => startedAt >= from).map(({ ms }) => ms);
     const latencyMs = computePercentiles(latencies.map((ms) => Math.round(ms * 1000) / 1000));
     if (!latencyMs) throw new Error("no transaction committed during the measurement");
     return {
       commitsPerSecond: Math.round((latencies.length / request.durationMs) * 1000 * 10) / 10,
       latencyMs,
+      totalCommits: commits.length,
     };
   } finally {
     for (const connection of connections) connection.destroy();
   }
 }
 
-/** Returns the latencies of the commits that started in [from, to). */
-async function runWriter(connection: Connection, from: number, to: number): Promise<number[]> {
-  const latencies: number[] = [];
+async function runWriter(connection: Connection, to: number) {
+  const commits: { readonly startedAt: number; readonly ms: number }[] = [];
   for (let now = performance.now(); now < to; now = performance.now()) {
     await connection.query(`INSERT INTO ${TABLE} (fill) VALUES (?)`, [FILL]);
-    if (now >= from) latencies.push(performance.now() - now);
+    commits.push({ startedAt: now, ms: performance.now() - now });
   }
-  return latencies;
+  return commits;
 }
 
 function main(): void {

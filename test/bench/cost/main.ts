@@ -1,6 +1,7 @@
 /**
  * `make bench-cost`: measures commit throughput and latency with 1, 8 and 32 writers on four setups:
- * Porpoise, a standalone mysqld, three semi-synchronous servers without agents, and Group Replication. The
+ * Porpoise, a standalone mysqld, three semi-synchronous servers without agents, and Group Replication. A
+ * second set of semi-synchronous servers shows how much two identical setups differ. The
  * setups are interleaved (ROUNDS=40 of MS=2000 each). It then measures an idle Porpoise cluster (IDLE_S=60).
  * Writes out/cost.json and docs/figures/cost.json.
  */
@@ -29,12 +30,16 @@ import { sleep } from "../../kit/waits";
 import { measureApiCallRate, measureIdleCluster } from "./idle";
 import { WriteLoadProcess } from "./loadProcess";
 import { createBaselineServers } from "./baseline";
-import { measureCpuUtilisation, waitForIdleCpu } from "./cpuIdle";
+import { measureCpuUtilisation, startCpuMeter, waitForIdleCpu } from "./cpuIdle";
 import { scheduleThroughputRound, computeThroughputRatios, type ThroughputSample } from "./rounds";
 
 const WRITERS = [1, 8, 32] as const;
-const SETUP_NAMES = ["porpoise", "alone", "semi-sync", "group-replication"] as const;
+const SETUP_NAMES = ["porpoise", "alone", "semi-sync", "semi-sync-control", "group-replication"] as const;
 type SetupName = (typeof SETUP_NAMES)[number];
+const COMPARISONS: readonly (readonly [SetupName, SetupName])[] = [
+  ...SETUP_NAMES.slice(1).map((to) => ["porpoise", to] as const),
+  ["semi-sync-control", "semi-sync"],
+];
 const WARM_MS = 1_000;
 /** Newly created servers are still doing background work. */
 const INITIAL_SETTLE_MS = 10_000;
@@ -82,6 +87,9 @@ async function createSetups(): Promise<Setups> {
   const three = await runTimedStep("creating three semi-synchronous MySQL servers", () =>
     createBaselineServers("semi-sync", 3),
   );
+  const control = await runTimedStep("creating three more as a control", () =>
+    createBaselineServers("semi-sync-control", 3),
+  );
   const group = await runTimedStep("creating the Group Replication baseline", () =>
     GroupReplicationBaseline.create(),
   );
@@ -93,10 +101,12 @@ async function createSetups(): Promise<Setups> {
       porpoise: porpoise.target,
       alone: alone.target,
       "semi-sync": three.target,
+      "semi-sync-control": control.target,
       "group-replication": groupTarget,
     },
     porpoise,
-    removeBaselines: async () => void (await Promise.all([alone.remove(), three.remove(), group.remove()])),
+    removeBaselines: async () =>
+      void (await Promise.all([alone, three, control, group].map((one) => one.remove()))),
   };
 }
 
@@ -111,7 +121,8 @@ async function compareThroughput(
     const idleUtilisation = await measureCpuUtilisation(INITIAL_SETTLE_MS);
     for (let round = 0; round < rounds; round++) {
       for (const [setupName, writers] of scheduleThroughputRound(SETUP_NAMES, WRITERS, round)) {
-        const { commitsPerSecond, latencyMs } = await loader.runLoad({
+        const readCpuMs = startCpuMeter(idleUtilisation);
+        const { commitsPerSecond, latencyMs, totalCommits } = await loader.runLoad({
           ...targets[setupName],
           port: MYSQL_PORT,
           writers,
@@ -119,8 +130,18 @@ async function compareThroughput(
           durationMs,
         });
         const untilIdleMs = await waitForIdleCpu(idleUtilisation);
+        const cpuMsPerCommit = readCpuMs() / totalCommits;
         const { p50: p50Ms, p99: p99Ms } = latencyMs;
-        samples.push({ setupName, writers, round, commitsPerSecond, p50Ms, p99Ms, untilIdleMs });
+        samples.push({
+          setupName,
+          writers,
+          round,
+          commitsPerSecond,
+          p50Ms,
+          p99Ms,
+          untilIdleMs,
+          cpuMsPerCommit,
+        });
         printProgressLine(
           `${round + 1}/${rounds}  ${setupName.padEnd(18)} ${String(writers).padStart(2)} writers  ${commitsPerSecond} /s  p50 ${p50Ms} p99 ${p99Ms} ms  idle after ${untilIdleMs} ms`,
         );
@@ -138,21 +159,27 @@ function buildResultRows(samples: readonly ThroughputSample[]): BenchmarkResultR
     const own = SETUP_NAMES.flatMap((setupName) => {
       const matching = samples.filter((one) => one.setupName === setupName && one.writers === writers);
       const name = `${setupName}, ${writersLabel}`;
-      const values = (key: Exclude<keyof ThroughputSample, "setupName">) => matching.map((one) => one[key]);
+      const values = (key: Exclude<keyof ThroughputSample, "setupName">) =>
+        matching.flatMap((one) => one[key] ?? []);
       return [
         ...summariseMeasurements(`${name}: commits`, "1/s", values("commitsPerSecond")),
         ...summariseMeasurements(`${name}: latency p50`, "ms", values("p50Ms")),
         ...summariseMeasurements(`${name}: latency p99`, "ms", values("p99Ms")),
+        ...summariseMeasurements(`${name}: CPU per commit`, "ms", values("cpuMsPerCommit")),
         ...summariseMeasurements(`${name}: until the cores rest`, "ms", values("untilIdleMs")),
       ];
     });
-    const compared = SETUP_NAMES.slice(1).flatMap((to) =>
-      summariseMeasurements(
-        `porpoise / ${to}, ${writersLabel}`,
-        "ratio",
-        computeThroughputRatios(samples, "porpoise", to, writers),
-      ),
-    );
+    const compared = COMPARISONS.flatMap(([of, to]) => {
+      const name = `${of} / ${to}, ${writersLabel}`;
+      return [
+        ...summariseMeasurements(name, "ratio", computeThroughputRatios(samples, [of, to], writers)),
+        ...summariseMeasurements(
+          `${name}: CPU per commit`,
+          "ratio",
+          computeThroughputRatios(samples, [of, to], writers, "cpuMsPerCommit"),
+        ),
+      ];
+    });
     return [...own, ...compared];
   });
 }

@@ -10,6 +10,8 @@ export interface ThroughputSample {
   readonly p99Ms: number;
   /** Time from the end of the load until the CPU was idle. */
   readonly untilIdleMs: number;
+  /** Includes the clients, and the backlog that replicas apply after the load. */
+  readonly cpuMsPerCommit?: number;
 }
 
 /**
@@ -33,13 +35,14 @@ export function scheduleThroughputRound<Who>(
 /** Compares two setups within each round, so that background load affects both equally. */
 export function computeThroughputRatios(
   samples: readonly ThroughputSample[],
-  setup: string,
-  baseline: string,
+  [setup, baseline]: readonly [string, string],
   writers: number,
+  measure: "commitsPerSecond" | "cpuMsPerCommit" = "commitsPerSecond",
 ): number[] {
   const at = (name: string, round: number): number | undefined =>
-    samples.find((one) => one.setupName === name && one.writers === writers && one.round === round)
-      ?.commitsPerSecond;
+    samples.find((one) => one.setupName === name && one.writers === writers && one.round === round)?.[
+      measure
+    ];
   const rounds = [...new Set(samples.map(({ round }) => round))];
   return rounds.flatMap((round) => {
     const [own, other] = [at(setup, round), at(baseline, round)];
