@@ -23,6 +23,7 @@ import { WriteLoop } from "../../../kit/clients/writeLoop";
 import { applyCluster, deleteCluster } from "../../../kit/cluster/create";
 import { readServiceEndpoints } from "../../../kit/cluster/read";
 import { getPrimaryAndTerm, readPrimaryPodKey } from "../../../kit/faults/incident";
+import { waitFor } from "../../../kit/waits";
 import { switchPrimaryTo } from "../../support/members";
 import {
   E2E_NAMESPACE,
@@ -137,13 +138,10 @@ describe.runIf(GH_OST)("gh-ost", () => {
     const user = load(findCodeBlock("kind: MySQLUser")) as object;
     await applyManifests([{ ...user, metadata: { name: "schema-change", namespace: E2E_NAMESPACE } }]);
     await ensureHealthyCluster();
-    for (const wait of [
-      "mysqluser/schema-change --for=condition=Ready",
-      "deployment/shop-binlog --for=condition=Available",
-    ])
-      await expect
-        .poll(() => kubectlInNamespace("wait", ...wait.split(" "), "--timeout=20s"), POLLING)
-        .toContain("met");
+    await waitFor("the account and the gateway", { deadlineMs: HEALTHY_TIMEOUT_MS }, async () => {
+      await kubectlInNamespace("wait", "mysqluser/schema-change", "--for=condition=Ready");
+      return { value: await kubectlInNamespace("rollout", "status", "deployment/shop-binlog") };
+    });
   });
 
   beforeEach(async () => {
