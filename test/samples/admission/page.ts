@@ -25,7 +25,9 @@ The tables show the start of an example message, without the rejected value and 
 enforces the schema rules. The [API reference](api.md) gives the range and format of each field.
 `;
 
-const CLOSING_SECTIONS = `## When the webhooks are unavailable
+const CLOSING_SECTIONS = `Admission does not look up PriorityClasses. The \`Stalled\` condition reports a pod that Kubernetes rejects.
+
+## When the webhooks are unavailable
 
 - Schema rules apply even without the webhooks, and also to \`kubectl scale\`.
 - The controller checks the other rules again. If a change breaks one, the controller does not apply it and reports
