@@ -30,6 +30,12 @@ export function removeOptionModifier(key: string): string {
   return findMysqlOptionInfo(name)?.type === "bool" || UNTYPED_SWITCHES.has(name) ? name : key;
 }
 
+/** Returns undefined for a value that mysqld does not read as ON or OFF. */
+export function parseBooleanOption(value: unknown): boolean | undefined {
+  if (/^(on|true|1)$/i.test(String(value))) return true;
+  return /^(off|false|0)$/i.test(String(value)) ? false : undefined;
+}
+
 /**
  * Turns `skip-external-locking: true` into `external_locking: false`, and removes my.cnf's quotes. A prefixed
  * entry that is not a boolean, or whose option is set twice, is left for admission to reject.
@@ -42,8 +48,8 @@ export function resolveOptionSpellings<Value>(
     const name = removeOptionModifier(key);
     if (name === key) return [key, typeof value === "string" ? removeQuotes(key, value) : value];
     if (taken.has(name) || typeof value === "object") return [key, value];
-    const isOn = /^(on|true|1)$/i.test(String(value));
-    if (!isOn && !/^(off|false|0)$/i.test(String(value))) return [key, value];
+    const isOn = parseBooleanOption(value);
+    if (isOn === undefined) return [key, value];
     taken.add(name);
     if (name === HOST_CACHE_SIZE) return isOn ? [name, "0"] : [key, value];
     return [name, isOn === canonicaliseOptionName(key).startsWith("enable_")];

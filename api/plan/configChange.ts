@@ -1,7 +1,7 @@
 /** Helpers for the reconfigure operation, which writes options into `spec.config` and can revert them. */
 import type { MysqlOptionValue } from "../kinds/mysqlcluster";
 import { toBareOptionName } from "../mysql/options";
-import { removeOptionModifier, resolveOptionSpellings } from "../mysql/optionSpellings";
+import { parseBooleanOption, removeOptionModifier, resolveOptionSpellings } from "../mysql/optionSpellings";
 
 export type SpecConfig = Readonly<Record<string, MysqlOptionValue>>;
 
@@ -20,8 +20,7 @@ const toPlainName = (key: string): string => toBareOptionName(removeOptionModifi
 
 /** Returns undefined unless the entry turns its option on or off. */
 function readSwitch(key: string, value: MysqlOptionValue): boolean | undefined {
-  const text = String(Object.values(resolveOptionSpellings({ [key]: value }))[0]);
-  return /^(on|off|true|false|1|0)$/i.test(text) ? /^(on|true|1)$/i.test(text) : undefined;
+  return parseBooleanOption(Object.values(resolveOptionSpellings({ [key]: value }))[0]);
 }
 
 /** A prefix such as skip- inverts the value. Admission rejects a value that the other spelling cannot express. */

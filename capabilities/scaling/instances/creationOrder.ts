@@ -1,6 +1,6 @@
 /**
  * A bootstrap Job ties the first instance's volume to a node or zone. Another member that was scheduled there first
- * would share it for good or, with required anti-affinity, keep the first instance from ever starting. Pure.
+ * would share it permanently or, with required anti-affinity, keep the first instance from ever starting. Pure.
  */
 import { bootstrapsWithData } from "../../../api/kinds/bootstrap";
 import type { DeclaredMember } from "../../../api/kinds/members";

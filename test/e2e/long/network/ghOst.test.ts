@@ -1,7 +1,5 @@
 /** Runs the gh-ost recipe of docs/schema-changes.md in a pod. Runs only if `GH_OST` is the path of its binary. */
-import { readFileSync } from "node:fs";
 import { connect } from "node:net";
-import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { load } from "js-yaml";
 import type { Connection, RowDataPacket } from "mysql2/promise";
@@ -17,13 +15,13 @@ import {
 } from "vitest";
 import { killPodProcess } from "../../../../sandbox/faults";
 import { applyManifests } from "../../../../sandbox/kube";
-import { CHECKOUT_ROOT } from "../../../../scripts/lib/directories";
 import { connectWithCredentials, readApplicationCredentials } from "../../../kit/clients/access";
 import { WriteLoop } from "../../../kit/clients/writeLoop";
 import { applyCluster, deleteCluster } from "../../../kit/cluster/create";
 import { readServiceEndpoints } from "../../../kit/cluster/read";
 import { getPrimaryAndTerm, readPrimaryPodKey } from "../../../kit/faults/incident";
 import { waitFor } from "../../../kit/waits";
+import { readDocCodeBlocks } from "../../../samples/docCommands";
 import { switchPrimaryTo } from "../../support/members";
 import {
   E2E_NAMESPACE,
@@ -35,13 +33,12 @@ import {
 } from "../../support/sharedCluster";
 
 const GH_OST = process.env["GH_OST"];
-const PAGE = readFileSync(join(CHECKOUT_ROOT, "docs/schema-changes.md"), "utf8");
 const ROWS = 20_000;
 const CONTROL_PORT = 9000;
 const POLLING = { timeout: HEALTHY_TIMEOUT_MS, interval: 500 };
 
 const findCodeBlock = (part: string): string =>
-  [...PAGE.matchAll(/```\w+\n(.*?)```/gs)].map(([, code]) => code).find((code) => code.includes(part))!;
+  readDocCodeBlocks("schema-changes.md").find((block) => block.text.includes(part))!.text;
 
 async function connectTo(ip?: string): Promise<Connection> {
   const host = ip ?? (await readServiceEndpoints(SHOP_CLUSTER, "primary")).addresses[0];
@@ -60,7 +57,7 @@ const readPodField = (pod: string, path: string) =>
 const deleteToolPod = () =>
   kubectlInNamespace("delete", "pod/gh-ost", "--ignore-not-found", "--grace-period=1");
 
-/** Like the toolbox, the pod has the account's Secret in /login. `flags` only set the pace of the copy. */
+/** Like the toolbox, the pod has the account's Secret in /login. `flags` are added to the recipe's command. */
 async function startRecipe(flags: string): Promise<void> {
   const script = [
     "cd /tmp",

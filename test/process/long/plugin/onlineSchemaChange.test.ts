@@ -1,7 +1,7 @@
 /** Runs the recipe of docs/schema-changes.md with the toolbox's configuration and Debian's Percona Toolkit. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { load } from "js-yaml";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -11,24 +11,23 @@ import {
   TOOLBOX_HOME,
   TOOLBOX_SETUP_SCRIPT,
 } from "../../../../cli/plugin/toolbox/setup";
-import { CHECKOUT_ROOT } from "../../../../scripts/lib/directories";
 import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
 import { DEBIAN_LIBRARY_DIRECTORY, DebianPackageSet } from "../../../kit/debian";
 import { LoopbackAccountsController } from "../../../kit/process/accountsController";
 import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../../../kit/process/cluster";
 import { connectAsApplication } from "../../../kit/process/instance";
 import { waitUntil } from "../../../kit/waits";
+import { readDocCodeBlocks } from "../../../samples/docCommands";
 import { createWriterTable } from "../../../kit/clients/loopbackWriters";
 import { findReplica, startRelaxedCluster } from "../../../kit/loopback/steps";
 
 const TOOLKIT = new DebianPackageSet("percona-toolkit", ["percona-toolkit"]);
-const PAGE = readFileSync(join(CHECKOUT_ROOT, "docs/schema-changes.md"), "utf8");
 /** The tool copies a table of up to 4,000 estimated rows in one statement. */
 const ROWS = 10_000;
 const LIMIT_MS = 60_000;
 
-const findCodeBlock = (text: string): string =>
-  [...PAGE.matchAll(/```\w+\n(.*?)```/gs)].map(([, code]) => code).find((code) => code.includes(text))!;
+const findCodeBlock = (part: string): string =>
+  readDocCodeBlocks("schema-changes.md").find((block) => block.text.includes(part))!.text;
 
 let cluster: LoopbackCluster;
 let primary: LoopbackInstance;
