@@ -7,6 +7,7 @@ test("an event loop stall is logged with a breakdown of where the time went", as
   const end = watchEventLoopStalls({ ...silentLog, warn }, 100, 50);
   try {
     await new Promise((resolve) => setTimeout(resolve, 60));
+    warn.mockClear(); // A busy machine may already have caused a stall.
     const since = performance.now();
     while (performance.now() - since < 300);
     await vi.waitFor(() => expect(warn).toHaveBeenCalled(), 10_000);

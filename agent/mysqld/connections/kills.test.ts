@@ -1,9 +1,8 @@
-import { expect, test, vi } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { MysqlConnectionKiller } from "./kills";
 import type { SqlRow } from "./session";
 
 const PID = 7;
-const WAIT_OPTIONS = { timeout: 10_000 };
 const agent = (Id: number, State = "init"): SqlRow => ({ Id, User: "porpoise", Command: "Query", State });
 
 /** Fakes a mysqld with these sessions. It responds, and honours KILL, while `answers` is set. */
@@ -16,12 +15,15 @@ function createFakeMysqld(...sessions: SqlRow[]) {
     mysqld.sessions = mysqld.sessions.filter(({ Id, State }) => Id !== id || State !== "init");
     return Promise.resolve(mysqld.sessions);
   };
-  const kills = new MysqlConnectionKiller({ pid: () => mysqld.pid, controlSession: () => ({ query }) }, 100);
+  const kills = new MysqlConnectionKiller({ pid: () => mysqld.pid, controlSession: () => ({ query }) });
   let isSettled = false;
   const settled = (): void => void kills.waitUntilSettled().then(() => (isSettled = true));
   return { mysqld, kills, settled, isSettled: () => isSettled };
 }
-const pause = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 50));
+const pause = () => vi.advanceTimersByTimeAsync(1_000);
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
 
 test("I8: retries a failed KILL and does not settle until the connection is gone", async () => {
   const { mysqld, kills, settled, isSettled } = createFakeMysqld(agent(3));
@@ -31,7 +33,8 @@ test("I8: retries a failed KILL and does not settle until the connection is gone
   await pause();
   expect(isSettled()).toBe(false);
   mysqld.answers = true;
-  await vi.waitFor(() => expect(isSettled()).toBe(true), WAIT_OPTIONS);
+  await pause();
+  expect(isSettled()).toBe(true);
   expect(mysqld.sessions).toEqual([]);
 });
 
@@ -41,7 +44,8 @@ test("settles when mysqld exits, without killing the next mysqld's connections",
   kills.kill(3);
   settled();
   Object.assign(mysqld, { pid: 8, answers: true });
-  await vi.waitFor(() => expect(isSettled()).toBe(true), WAIT_OPTIONS);
+  await pause();
+  expect(isSettled()).toBe(true);
   expect(mysqld.killed).toEqual([]);
 });
 
@@ -55,7 +59,10 @@ test("rejects the wait for killed statements if mysqld never responds", async ()
   const { mysqld, kills } = createFakeMysqld(agent(3));
   mysqld.answers = false;
   kills.kill(3);
-  await expect(kills.waitUntilSettled()).rejects.toThrow("may still run");
+  await Promise.all([
+    expect(kills.waitUntilSettled()).rejects.toThrow("may still run"),
+    vi.advanceTimersByTimeAsync(10_000),
+  ]);
   mysqld.pid = undefined;
 });
 
@@ -69,6 +76,7 @@ test("I8: kills a previous agent's sessions, however late mysqld responds", asyn
   await pause();
   expect(isSettled()).toBe(false);
   mysqld.answers = true;
+  await pause();
   await ended;
   expect(mysqld.killed).toEqual([3]);
 });

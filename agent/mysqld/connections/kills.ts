@@ -35,10 +35,7 @@ export class MysqlConnectionKiller {
   /** Connection ids only grow, so a lower id predates this agent. */
   private firstOwnId = Infinity;
 
-  constructor(
-    private readonly mysqld: ConnectionKillerDependencies,
-    private readonly settleTimeoutMs = SETTLE_TIMEOUT_MS,
-  ) {}
+  constructor(private readonly mysqld: ConnectionKillerDependencies) {}
 
   /** Call this for each connection that this agent opens. */
   onOpened(id: number): void {
@@ -70,7 +67,7 @@ export class MysqlConnectionKiller {
   async waitUntilSettled(): Promise<void> {
     const createTimeoutError = (): Error =>
       new Error("cancelled statements may still run: mysqld has not confirmed that they were killed");
-    await withTimeout(Promise.all(this.pendingKills), this.settleTimeoutMs, createTimeoutError);
+    await withTimeout(Promise.all(this.pendingKills), SETTLE_TIMEOUT_MS, createTimeoutError);
   }
 
   /** Stops when this mysqld exits, because the next one reuses the connection ids. */

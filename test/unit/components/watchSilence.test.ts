@@ -48,7 +48,7 @@ class IdleWatchSource implements KubeWatchSource {
   }
 }
 
-async function watched(forMs: number) {
+async function watchUntilReopened() {
   const quiet = new IdleWatchSource();
   const failed: string[] = [];
   const hooks = {
@@ -58,7 +58,7 @@ async function watched(forMs: number) {
   const informer = new KubeInformer(quiet, { apiVersion: "v1", kind: "Pod" }, hooks);
   informer.start();
   const synced: boolean[] = [];
-  for (const endMs = Date.now() + forMs; Date.now() < endMs;) {
+  while (quiet.resourceVersions.length < 2) {
     await sleep(20);
     if (synced.length > 0 || informer.synced) synced.push(informer.synced);
   }
@@ -67,8 +67,7 @@ async function watched(forMs: number) {
 }
 
 test("an idle watch is reopened from the same resource version", async () => {
-  const { from, failed, synced } = await watched(3 * SILENCE_MS);
-  expect(from.length).toBeGreaterThanOrEqual(2);
+  const { from, failed, synced } = await watchUntilReopened();
   expect(new Set(from)).toEqual(new Set(["10"]));
   expect(failed).toEqual([]);
   expect(synced).not.toContain(false);
@@ -76,6 +75,6 @@ test("an idle watch is reopened from the same resource version", async () => {
 
 test("a watch reports a server that accepts the connection but never responds", async () => {
   answers = false;
-  const { failed } = await watched(2 * SILENCE_MS);
+  const { failed } = await watchUntilReopened();
   expect(failed[0]).toMatch(/^watch Pod: no response within /);
 });
