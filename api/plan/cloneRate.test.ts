@@ -40,6 +40,23 @@ test("lowers the limit when commits wait longer for acknowledgements", () => {
   expect([sample, sample, sample, sample].reduce(updateCloneRate, RAISED).limit).toBeLessThan(450);
 });
 
+test.each([
+  ["one slow second", 576, [1, 90, 1, 1]],
+  ["a shortfall that does not delay clients", 150, [1, 1, 1, 1]],
+])("does not lower the limit after %s", (_, mibPerS, latencies) => {
+  const samples = latencies.map((fsyncMs) => ({ mibPerS, members: [{ load: { isIdle: false, fsyncMs } }] }));
+  expect(samples.reduce(updateCloneRate, RAISED).limit).toBeGreaterThanOrEqual(RAISED.limit);
+});
+
+test("recovers as quickly from the tenth rare stall as from the first", () => {
+  let state = RAISED;
+  for (let second = 0; second < 1_200; second += 1) {
+    const load = { isIdle: false, fsyncMs: second % 120 === 0 ? 300 : 1 };
+    state = updateCloneRate(state, { mibPerS: Math.min(state.limit, 200), members: [{ load }] });
+    if (second % 120 === 15) expect(state.limit).toBeGreaterThan(state.minimum);
+  }
+});
+
 test("raises the limit only after MySQL has chosen its threads, and waits for the rate to follow", () => {
   const replay = (rates: readonly number[]): number =>
     rates

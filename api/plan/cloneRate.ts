@@ -89,14 +89,19 @@ const isOverloaded = ({ load, writeProbe, lagMs = 0 }: MemberLoadReport = {}): b
   Math.max(load?.fsyncMs ?? 0, writeProbe?.latencyMs ?? 0) >=
     STALL_MS[load?.isIdle ? "whenIdle" : "withClients"] || lagMs >= MAX_LAG_MS;
 
+const computeMean = (values: readonly number[]): number =>
+  values.reduce((sum, value) => sum + value, 0) / values.length;
+
 function finishStep(state: CloneRateState): CloneRateState {
   const { minimum, limit, samples, remainingPauseSteps } = state;
   const rate = Math.max(...samples.map(({ mibPerS }) => mibPerS));
-  const latencyMs = samples.reduce((sum, sample) => sum + sample.latencyMs, 0) / samples.length;
-  const baselineMs = limit === minimum ? latencyMs : (state.baselineMs ?? 0);
+  const latencies = samples.map((sample) => sample.latencyMs).sort((a, b) => a - b);
+  const baselineMs = limit === minimum ? computeMean(latencies) : (state.baselineMs ?? 0);
+  // One slow second is ordinary on a busy machine, whatever the limit is.
+  const latencyMs = computeMean(latencies.slice(1, -1));
   const isSlower = latencyMs > baselineMs * LATENCY_TOLERANCE.factor + LATENCY_TOLERANCE.marginMs;
   const isSaturated = rate < limit * REACHED_SHARE;
-  if (limit > minimum && (isSaturated || isSlower)) {
+  if (limit > minimum && isSlower) {
     const factor = isSaturated ? DECREASE_FACTOR.whenSaturated : DECREASE_FACTOR.whenSlower;
     return decreaseLimit(
       state,
@@ -109,6 +114,8 @@ function finishStep(state: CloneRateState): CloneRateState {
     samples: [],
     baselineMs,
     remainingPauseSteps: Math.max(0, remainingPauseSteps - 1),
+    // Rare disturbances must not add up to long pauses in a clone that takes hours.
+    nextPauseSteps: Math.max(PAUSE_STEPS.first, state.nextPauseSteps - (remainingPauseSteps === 0 ? 1 : 0)),
   };
   return isSaturated || next.remainingPauseSteps > 0 ? next : { ...next, limit: limit * INCREASE_FACTOR };
 }
