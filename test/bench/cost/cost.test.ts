@@ -28,12 +28,14 @@ test("a round runs every setup once per writer count, and rotates which setup go
   ]);
 });
 
-test("each setup follows every other setup once, which balances carry-over effects", () => {
-  const pairs = [0, 1, 2, 3].flatMap((round) => {
-    const turns = scheduleThroughputRound(["a", "b", "c", "d"], [8], round).map(([setupName]) => setupName);
+test.each(["abcd", "abcde"])("each of the setups %s follows every other setup equally often", (names) => {
+  const setups = names.split("");
+  const pairs = [...setups, ...setups].flatMap((_, round) => {
+    const turns = scheduleThroughputRound(setups, [8], round).map(([setupName]) => setupName);
     return turns.slice(1).map((setupName, at) => `${turns[at]}${setupName}`);
   });
-  expect(pairs.sort().join(" ")).toBe("ab ac ad ba bc bd ca cb cd da db dc");
+  const all = setups.flatMap((first) => setups.filter((next) => next !== first).map((next) => first + next));
+  expect(pairs.sort()).toEqual([...all, ...all].sort());
 });
 
 test("throughput ratios compare samples from the same round", () => {

@@ -16,8 +16,7 @@ export interface ThroughputSample {
 
 /**
  * Orders one round: for each writer count, all setups run consecutively. Over as many rounds as there are
- * setups, each goes first once and, if their number is even, follows every other setup once (a Williams
- * design).
+ * setups, each goes first once. In twice as many, each follows every other setup twice (a Williams design).
  */
 export function scheduleThroughputRound<Who>(
   setups: readonly Who[],
@@ -29,6 +28,7 @@ export function scheduleThroughputRound<Who>(
     const ahead = position % 2 === 1 ? (position + 1) / 2 : length - position / 2;
     return setups[(round + ahead) % length] ?? [];
   });
+  if (Math.floor(round / length) % 2 === 1) ordered.reverse();
   return writers.flatMap((count) => ordered.map((setupName): [Who, number] => [setupName, count]));
 }
 

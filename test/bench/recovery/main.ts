@@ -17,7 +17,7 @@ import { join } from "node:path";
 import { isSandboxRunning, startSandbox } from "../../../sandbox/lifecycle";
 import { runHostCommand } from "../../../scripts/lib/run";
 import { formatCount } from "../../../utils/formatCount";
-import { waitForHealthyCluster } from "../../kit/cluster/read";
+import { readClusterCondition, waitForHealthyCluster } from "../../kit/cluster/read";
 import { readChoiceFromEnv, readPositiveNumberFromEnv } from "../../kit/command/environment";
 import { describeHostMachine, publishBenchmarkResult, TEST_OUTPUT_DIRECTORY } from "../../kit/command/result";
 import {
@@ -129,6 +129,8 @@ async function runTrial(trial: RecoveryTrial, installed: Build | undefined): Pro
     const { members } = await waitForHealthyCluster(CLUSTER, { deadlineMs: HEALTHY_TIMEOUT_MS });
     for (const [name, { bundle }] of members)
       if (installed) assertProgramOfBuild(installed, name, "agent.js", bundle?.sha256);
+    const { reason, message } = (await readClusterCondition(CLUSTER, "FaultTolerant")) ?? {};
+    if (key.build === "current" && reason === "SharedNode") throw new Error(message);
     if (steps.includes(step))
       log.add({ ...key, step, commit: installed?.commit ?? "(as installed)", values });
   }
