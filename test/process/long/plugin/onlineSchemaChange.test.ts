@@ -40,7 +40,8 @@ beforeAll(async () => {
   primary = await cluster.waitForPrimary({ limitMs: 300_000 });
   await createWriterTable(cluster);
   accounts = new LoopbackAccountsController(cluster);
-  const { metadata, spec } = load(findCodeBlock("kind: MySQLUser")) as MySQLUser;
+  const manifest = findCodeBlock("kind: MySQLUser").replace(/^.*# only for gh-ost$/m, "");
+  const { metadata, spec } = load(manifest) as MySQLUser;
   accounts.applyUser(metadata.name, spec);
   await accounts.waitUntilReady("MySQLUser", metadata.name);
   await primary.sql("CREATE TABLE app.orders (id SERIAL PRIMARY KEY, total INT NOT NULL)");
