@@ -66,7 +66,12 @@ async function cloneOnce(
     // An earlier attempt may have left these.
     for (const folder of [recipientDatadir, target]) await rm(folder, { recursive: true, force: true });
     await JobMysqld.initialise(mysqld, recipientDatadir, options);
-    server = await JobMysqld.start(mysqld, recipientDatadir, { ...options, plugin_load_add: plugins });
+    server = await JobMysqld.start(mysqld, recipientDatadir, {
+      ...options,
+      plugin_load_add: plugins,
+      // Buffered writes reach the disk in bursts that ignore the limit, and stall the instances that share it.
+      innodb_flush_method: "O_DIRECT_NO_FSYNC",
+    });
     for (const [name, value] of Object.entries(buildCloneSettings(config)))
       await server.query(`SET GLOBAL ${name}=${typeof value === "number" ? value : quoteString(value)}`);
     const ended = new AbortController();
