@@ -41,11 +41,20 @@ test("lowers the limit when commits wait longer for acknowledgements", () => {
 });
 
 test.each([
-  ["one slow second", 576, [1, 90, 1, 1]],
-  ["a shortfall that does not delay clients", 150, [1, 1, 1, 1]],
-])("does not lower the limit after %s", (_, mibPerS, latencies) => {
+  ["one slow second", 576, [1, 90, 1, 1], 576],
+  ["recurring slow seconds", 576, [1, 90, 1, 1, 1, 90, 1, 1], 403],
+  ["a shortfall that does not delay clients", 150, [1, 1, 1, 1], 576],
+])("chooses the limit after %s", (_, mibPerS, latencies, limit) => {
   const samples = latencies.map((fsyncMs) => ({ mibPerS, members: [{ load: { isIdle: false, fsyncMs } }] }));
-  expect(samples.reduce(updateCloneRate, RAISED).limit).toBeGreaterThanOrEqual(RAISED.limit);
+  expect(samples.reduce(updateCloneRate, RAISED).limit).toBe(limit);
+});
+
+test("does not take one slow second at the minimum for the normal latency", () => {
+  const samples = [1, 90, 1, 1].map((fsyncMs) => ({
+    mibPerS: 64,
+    members: [{ load: { isIdle: false, fsyncMs } }],
+  }));
+  expect(samples.reduce(updateCloneRate, { ...RAISED, limit: 64 }).baselineMs).toBeLessThan(2);
 });
 
 test("recovers as quickly from the tenth rare stall as from the first", () => {

@@ -47,6 +47,8 @@ export interface CloneRateState {
   readonly samples: readonly { readonly mibPerS: number; readonly latencyMs: number }[];
   /** The latency at the minimum limit. */
   readonly baselineMs?: number;
+  /** Whether the mean latency of the previous step was too high. */
+  readonly hadSlowSecond?: boolean;
   readonly remainingPauseSteps: number;
   readonly nextPauseSteps: number;
 }
@@ -92,14 +94,22 @@ const isOverloaded = ({ load, writeProbe, lagMs = 0 }: MemberLoadReport = {}): b
 const computeMean = (values: readonly number[]): number =>
   values.reduce((sum, value) => sum + value, 0) / values.length;
 
+/** One slow second is ordinary on a busy machine. It counts only if the next step has one too. */
+function judgeLatency({ minimum, limit, samples, ...previous }: CloneRateState) {
+  const latencies = samples.map((sample) => sample.latencyMs).sort((a, b) => a - b);
+  const [mean, median] = [computeMean(latencies), computeMean(latencies.slice(1, -1))];
+  const { factor, marginMs } = LATENCY_TOLERANCE;
+  const baselineMs = limit === minimum ? Math.min(mean, factor * median) : (previous.baselineMs ?? 0);
+  const toleratedMs = baselineMs * factor + marginMs;
+  const hadSlowSecond = mean > toleratedMs;
+  const isSlower = median > toleratedMs || (hadSlowSecond && previous.hadSlowSecond === true);
+  return { baselineMs, hadSlowSecond, isSlower };
+}
+
 function finishStep(state: CloneRateState): CloneRateState {
   const { minimum, limit, samples, remainingPauseSteps } = state;
   const rate = Math.max(...samples.map(({ mibPerS }) => mibPerS));
-  const latencies = samples.map((sample) => sample.latencyMs).sort((a, b) => a - b);
-  const baselineMs = limit === minimum ? computeMean(latencies) : (state.baselineMs ?? 0);
-  // One slow second is ordinary on a busy machine, whatever the limit is.
-  const latencyMs = computeMean(latencies.slice(1, -1));
-  const isSlower = latencyMs > baselineMs * LATENCY_TOLERANCE.factor + LATENCY_TOLERANCE.marginMs;
+  const { baselineMs, hadSlowSecond, isSlower } = judgeLatency(state);
   const isSaturated = rate < limit * REACHED_SHARE;
   if (limit > minimum && isSlower) {
     const factor = isSaturated ? DECREASE_FACTOR.whenSaturated : DECREASE_FACTOR.whenSlower;
@@ -113,16 +123,18 @@ function finishStep(state: CloneRateState): CloneRateState {
     ...state,
     samples: [],
     baselineMs,
+    hadSlowSecond,
     remainingPauseSteps: Math.max(0, remainingPauseSteps - 1),
     // Rare disturbances must not add up to long pauses in a clone that takes hours.
     nextPauseSteps: Math.max(PAUSE_STEPS.first, state.nextPauseSteps - (remainingPauseSteps === 0 ? 1 : 0)),
   };
-  return isSaturated || next.remainingPauseSteps > 0 ? next : { ...next, limit: limit * INCREASE_FACTOR };
+  const keepsLimit = isSaturated || hadSlowSecond || next.remainingPauseSteps > 0;
+  return keepsLimit ? next : { ...next, limit: limit * INCREASE_FACTOR };
 }
 
 function decreaseLimit(state: CloneRateState, limit: number, pauseFactor = 1): CloneRateState {
   const { remainingPauseSteps, nextPauseSteps } = state;
-  const next = { ...state, limit, samples: [] };
+  const next = { ...state, limit, samples: [], hadSlowSecond: false };
   if (state.limit <= state.minimum) return next;
   // A brief disturbance must not hold the limit down for the long pause that follows finding the capacity.
   if (remainingPauseSteps > 0)

@@ -58,7 +58,7 @@ async function watchUntilReopened() {
   const informer = new KubeInformer(quiet, { apiVersion: "v1", kind: "Pod" }, hooks);
   informer.start();
   const synced: boolean[] = [];
-  while (quiet.resourceVersions.length < 2) {
+  for (let polls = 0; quiet.resourceVersions.length < 2 && polls < 750; polls += 1) {
     await sleep(20);
     if (synced.length > 0 || informer.synced) synced.push(informer.synced);
   }
@@ -68,6 +68,7 @@ async function watchUntilReopened() {
 
 test("an idle watch is reopened from the same resource version", async () => {
   const { from, failed, synced } = await watchUntilReopened();
+  expect(from.length).toBeGreaterThanOrEqual(2);
   expect(new Set(from)).toEqual(new Set(["10"]));
   expect(failed).toEqual([]);
   expect(synced).not.toContain(false);
