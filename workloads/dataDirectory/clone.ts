@@ -11,7 +11,12 @@ import { adaptCloneLimit } from "./cloneRate";
 import { retryInterruptedClone } from "./cloneRetry";
 import { appendDiskFullHint } from "../job/diskErrors";
 import type { CloneDonor } from "./donor";
-import { JobMysqld, NON_DURABLE_MYSQLD_OPTIONS, type JobMysqldConfig } from "../job/mysqld";
+import {
+  JobMysqld,
+  NON_DURABLE_MYSQLD_OPTIONS,
+  type JobMysqldConfig,
+  type JobMysqldOptions,
+} from "../job/mysqld";
 import type { JobProgressTracker } from "../job/progress";
 import type { ReplicationCredentials } from "../job/credentials";
 
@@ -21,6 +26,10 @@ const PROGRESS_POLL_MS = 500;
 const STALL_MS = 60_000;
 /** Each thread counts towards the donor's `max_connections`. */
 const THREADS = 4;
+/** Buffered writes reach the disk in bursts that ignore the limit, and stall the instances that share it. */
+const DIRECT_IO_OPTIONS = { innodb_flush_method: "O_DIRECT_NO_FSYNC" };
+/** Direct I/O fails if a compressed table's pages are smaller than the disk's sectors. */
+const UNALIGNED_WRITE = /errno:? 22\b/;
 
 /** No data is counted while the recipient creates or syncs its files, so file operations are progress too. */
 export const CLONE_PROGRESS_QUERY = `SELECT SUM(estimate) estimate, SUM(data) data, GROUP_CONCAT(state) states,
@@ -42,10 +51,15 @@ export interface RemoteCloneRequest {
  */
 export async function cloneIntoDirectory(target: string, input: RemoteCloneRequest): Promise<void> {
   const { mysqld, config, donor, progress } = input;
-  try {
-    await retryInterruptedClone({ donor, progress, signal: mysqld.signal }, (interrupted) =>
-      cloneOnce(target, input, interrupted),
+  const cloneWith = (writeOptions: JobMysqldOptions): Promise<void> =>
+    retryInterruptedClone({ donor, progress, signal: mysqld.signal }, (interrupted) =>
+      cloneOnce(target, input, writeOptions, interrupted),
     );
+  try {
+    await cloneWith(DIRECT_IO_OPTIONS).catch((error: unknown) => {
+      if (!UNALIGNED_WRITE.test(getErrorMessage(error))) throw error;
+      return cloneWith({});
+    });
   } catch (error) {
     const cause = appendDiskFullHint(getErrorMessage(error));
     throw new Error(`failed to clone ${config.source.instance}: ${cause}`, { cause: error });
@@ -55,6 +69,7 @@ export async function cloneIntoDirectory(target: string, input: RemoteCloneReque
 async function cloneOnce(
   target: string,
   input: RemoteCloneRequest,
+  writeOptions: JobMysqldOptions,
   interrupted: Promise<never>,
 ): Promise<void> {
   const { mysqld, config, donor } = input;
@@ -69,8 +84,7 @@ async function cloneOnce(
     server = await JobMysqld.start(mysqld, recipientDatadir, {
       ...options,
       plugin_load_add: plugins,
-      // Buffered writes reach the disk in bursts that ignore the limit, and stall the instances that share it.
-      innodb_flush_method: "O_DIRECT_NO_FSYNC",
+      ...writeOptions,
     });
     for (const [name, value] of Object.entries(buildCloneSettings(config)))
       await server.query(`SET GLOBAL ${name}=${typeof value === "number" ? value : quoteString(value)}`);
