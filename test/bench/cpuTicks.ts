@@ -3,15 +3,17 @@ import { readFileSync } from "node:fs";
 /** Total CPU time of all cores, in kernel ticks. */
 export interface CpuTicks {
   readonly idle: number;
+  /** The time that the hypervisor gave to other machines. */
+  readonly steal: number;
   readonly total: number;
 }
 
 /** Parses /proc/stat (proc(5)). Guest time is skipped because user time includes it. */
 export function parseCpuTicks(stat: string): CpuTicks {
   const fields = /^cpu +(.*)$/m.exec(stat)?.[1]?.split(" ").map(Number) ?? [];
-  const [, , , idle = 0, iowait = 0] = fields;
+  const [, , , idle = 0, iowait = 0, , , steal = 0] = fields;
   const total = fields.slice(0, 8).reduce((sum, one) => sum + one, 0);
-  return { idle: idle + iowait, total };
+  return { idle: idle + iowait, steal, total };
 }
 
 /** Returns the CPU utilisation between two readings, from 0 to 1. */

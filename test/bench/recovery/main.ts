@@ -7,6 +7,7 @@
  * - ROWS=restore,in-place,rebuild,backup,stock,throttled,memory: the rows to run. Defaults to all.
  * - BUILDS=current|baseline|both: the builds to run. CURRENT=HEAD and BASELINE=87626221 name their commits.
  * - RESUME=1: runs only the steps that have no result. Otherwise, new results replace those of the same steps.
+ * - MAX_STEAL_PERCENT=5: discards a result if the hypervisor withheld more of the CPU time.
  * - INSTALL=0: with one build, measures the installed operator without checking its commit.
  *
  * Keeps each result and the loaded data in out/recovery/, prints a Markdown table and writes
@@ -114,6 +115,7 @@ const install = (name: BuildName, commit: string): Promise<Build> =>
 
 async function runTrial(trial: RecoveryTrial, installed: Build | undefined): Promise<void> {
   const { steps, ...key } = trial;
+  const maxStealPercent = readPositiveNumberFromEnv("MAX_STEAL_PERCENT", 5);
   const measure = buildSteps(trial, await createSeededStore(trial.gib));
   for (const step of new Set<Step>(["restore", ...steps])) {
     // Otherwise a step would pay for the writes of the previous one.
@@ -131,7 +133,11 @@ async function runTrial(trial: RecoveryTrial, installed: Build | undefined): Pro
       if (installed) assertProgramOfBuild(installed, name, "agent.js", bundle?.sha256);
     const { reason, message } = (await readClusterCondition(CLUSTER, "FaultTolerant")) ?? {};
     if (key.build === "current" && reason === "SharedNode") throw new Error(message);
-    if (steps.includes(step))
+    if ((values["stealPercent"] ?? 0) > maxStealPercent)
+      printProgressLine(
+        "not recorded, because the steal time exceeds MAX_STEAL_PERCENT; repeat with RESUME=1",
+      );
+    else if (steps.includes(step))
       log.add({ ...key, step, commit: installed?.commit ?? "(as installed)", values });
   }
 }

@@ -37,8 +37,10 @@ export async function measureUsage(work: () => Promise<Values>): Promise<Values>
   }, MEMORY_SAMPLE_MS);
   const [readSeconds, ticks] = [startStopwatch(), readCpuTicks()];
   const values = await work().finally(() => clearInterval(timer));
-  const cpuPercent = 100 * computeCpuUtilisation(ticks, readCpuTicks());
-  return { seconds: readSeconds(), ...values, cpuPercent, ...peaks };
+  const after = readCpuTicks();
+  const cpuPercent = 100 * computeCpuUtilisation(ticks, after);
+  const stealPercent = (100 * (after.steal - ticks.steal)) / (after.total - ticks.total);
+  return { seconds: readSeconds(), ...values, cpuPercent, stealPercent, ...peaks };
 }
 
 /**

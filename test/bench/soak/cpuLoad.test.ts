@@ -5,12 +5,16 @@ import { computeNextDutyCycle } from "./cpuLoad";
 const STAT = "cpu  100 10 50 800 40 0 0 0 7 0\ncpu0 50 5 25 400 20 0 0 0 3 0\nintr 1\n";
 
 test("counts I/O wait as idle CPU time and does not count guest time twice", () => {
-  expect(parseCpuTicks(STAT)).toEqual({ idle: 840, total: 1000 });
+  expect(parseCpuTicks(STAT)).toEqual({ idle: 840, steal: 0, total: 1000 });
 });
 
 test("computes CPU utilisation between two readings", () => {
-  expect(computeCpuUtilisation({ idle: 100, total: 1000 }, { idle: 120, total: 1200 })).toBeCloseTo(0.9);
-  expect(computeCpuUtilisation({ idle: 100, total: 1000 }, { idle: 100, total: 1000 })).toBe(0);
+  expect(
+    computeCpuUtilisation({ idle: 100, steal: 0, total: 1000 }, { idle: 120, steal: 0, total: 1200 }),
+  ).toBeCloseTo(0.9);
+  expect(
+    computeCpuUtilisation({ idle: 100, steal: 0, total: 1000 }, { idle: 100, steal: 0, total: 1000 }),
+  ).toBe(0);
 });
 
 describe("the duty cycle of the background load", () => {
