@@ -28,12 +28,20 @@ test("a round runs every setup once per writer count, and rotates which setup go
   ]);
 });
 
-test.each(["abcd", "abcde"])("each of the setups %s follows every other setup equally often", (names) => {
-  const setups = names.split("");
-  const pairs = [...setups, ...setups].flatMap((_, round) => {
+const listConsecutivePairs = (setups: string[], rounds: number): string[] =>
+  Array.from({ length: rounds }, (_, round) => {
     const turns = scheduleThroughputRound(setups, [8], round).map(([setupName]) => setupName);
     return turns.slice(1).map((setupName, at) => `${turns[at]}${setupName}`);
-  });
+  }).flat();
+
+test("each of four setups follows every other setup once in four rounds", () => {
+  const pairs = listConsecutivePairs(["a", "b", "c", "d"], 4);
+  expect(pairs.sort().join(" ")).toBe("ab ac ad ba bc bd ca cb cd da db dc");
+});
+
+test.each(["abcd", "abcde"])("each of the setups %s follows every other setup equally often", (names) => {
+  const setups = names.split("");
+  const pairs = listConsecutivePairs(setups, 2 * setups.length);
   const all = setups.flatMap((first) => setups.filter((next) => next !== first).map((next) => first + next));
   expect(pairs.sort()).toEqual([...all, ...all].sort());
 });

@@ -8,6 +8,10 @@ test("counts I/O wait as idle CPU time and does not count guest time twice", () 
   expect(parseCpuTicks(STAT)).toEqual({ idle: 840, steal: 0, total: 1000 });
 });
 
+test("reads the steal time from the eighth column", () => {
+  expect(parseCpuTicks("cpu  1 2 3 4 5 6 7 8 9 10\n").steal).toBe(8);
+});
+
 test("computes CPU utilisation between two readings", () => {
   expect(
     computeCpuUtilisation({ idle: 100, steal: 0, total: 1000 }, { idle: 120, steal: 0, total: 1200 }),
