@@ -22,4 +22,10 @@ export function computeCpuUtilisation(before: CpuTicks, after: CpuTicks): number
   return total <= 0 ? 0 : 1 - (after.idle - before.idle) / total;
 }
 
+/** Returns the share of the CPU time that this machine's own programs used, which excludes the steal time. */
+export function computeOwnCpuUtilisation(before: CpuTicks, after: CpuTicks): number {
+  const withoutSteal = (ticks: CpuTicks): CpuTicks => ({ ...ticks, idle: ticks.idle + ticks.steal });
+  return computeCpuUtilisation(withoutSteal(before), withoutSteal(after));
+}
+
 export const readCpuTicks = (): CpuTicks => parseCpuTicks(readFileSync("/proc/stat", "utf8"));

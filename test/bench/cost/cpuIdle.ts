@@ -1,6 +1,6 @@
 /** Waits between measurements, so that replicas applying a backlog do not take CPU from the next setup. */
 import { sleep } from "../../kit/waits";
-import { computeCpuUtilisation, readCpuTicks } from "../cpuTicks";
+import { computeOwnCpuUtilisation, readCpuTicks } from "../cpuTicks";
 
 const TICK_MS = 10;
 const SAMPLE_MS = 500;
@@ -12,7 +12,7 @@ const TIMEOUT_MS = 60_000;
 export async function measureCpuUtilisation(ms: number): Promise<number> {
   const before = readCpuTicks();
   await sleep(ms);
-  return computeCpuUtilisation(before, readCpuTicks());
+  return computeOwnCpuUtilisation(before, readCpuTicks());
 }
 
 /** Returns a function that reads the CPU time, in milliseconds, that the machine has used above its idle level. */
@@ -20,7 +20,9 @@ export function startCpuMeter(idleUtilisation: number): () => number {
   const before = readCpuTicks();
   return () => {
     const after = readCpuTicks();
-    return (computeCpuUtilisation(before, after) - idleUtilisation) * (after.total - before.total) * TICK_MS;
+    return (
+      (computeOwnCpuUtilisation(before, after) - idleUtilisation) * (after.total - before.total) * TICK_MS
+    );
   };
 }
 

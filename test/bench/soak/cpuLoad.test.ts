@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { computeCpuUtilisation, parseCpuTicks } from "../cpuTicks";
+import { computeCpuUtilisation, computeOwnCpuUtilisation, parseCpuTicks } from "../cpuTicks";
 import { computeNextDutyCycle } from "./cpuLoad";
 
 const STAT = "cpu  100 10 50 800 40 0 0 0 7 0\ncpu0 50 5 25 400 20 0 0 0 3 0\nintr 1\n";
@@ -19,6 +19,12 @@ test("computes CPU utilisation between two readings", () => {
   expect(
     computeCpuUtilisation({ idle: 100, steal: 0, total: 1000 }, { idle: 100, steal: 0, total: 1000 }),
   ).toBe(0);
+});
+
+test("does not count steal time as the machine's own CPU usage", () => {
+  expect(
+    computeOwnCpuUtilisation({ idle: 100, steal: 10, total: 1000 }, { idle: 120, steal: 70, total: 1200 }),
+  ).toBeCloseTo(0.6);
 });
 
 describe("the duty cycle of the background load", () => {
