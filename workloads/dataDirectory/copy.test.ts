@@ -136,6 +136,9 @@ describe("data directory tar archive", () => {
     ).toEqual([]);
     const data = ["ibdata1", "mysql.ibd", "undo_001", "#innodb_redo", "shop", "binlog", "mysql", "sys"];
     expect(data.filter(isIncludedInBackup)).toEqual(data);
+    const tablespaces = ["relay.ibd", "relay-eu.ibd", "binlog.ibu"];
+    const channelLogs = ["relay-group_replication_applier.000002", "relay-site.index"];
+    expect([...tablespaces, ...channelLogs].filter(isIncludedInBackup)).toEqual(tablespaces);
   });
 
   test("extracts unchanged with both GNU tar and the built-in unpacker", async () => {

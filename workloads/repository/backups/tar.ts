@@ -16,10 +16,11 @@ const MAX_PENDING_SYNCS = 16;
  * (docs/design/mysql.md, Clone).
  */
 const SERVER_LOCAL_FILES =
-  /^(auto\.cnf|mysqld-auto\.cnf|.*\.pem|ib_buffer_pool|ibtmp\d+|#innodb_temp|#clone|#ib_.*dblwr|binlog\..*|relay\..*|.*\.(sock|lock|pid|err))$/;
+  /^(auto\.cnf|mysqld-auto\.cnf|.*\.pem|ib_buffer_pool|ibtmp\d+|#innodb_temp|#clone|#ib_.*dblwr|binlog\..*|relay[.-].*|.*\.(sock|lock|pid|err))$/;
 
-/** Checks a top-level name in the data directory. */
-export const isIncludedInBackup = (name: string): boolean => !SERVER_LOCAL_FILES.test(name);
+/** Checks a top-level name in the data directory. Users choose the names of tablespace files, such as `relay.ibd`. */
+export const isIncludedInBackup = (name: string): boolean =>
+  /\.ib[du]$/.test(name) || !SERVER_LOCAL_FILES.test(name);
 
 export interface DataDirectoryEntry {
   /** The slash-separated path relative to the data directory. */
