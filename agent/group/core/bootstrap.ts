@@ -54,16 +54,20 @@ export function decideGroupBootstrap(input: GroupBootstrapInput): GroupAction {
   const stable = all.filter((report): report is StableReport => report.has !== undefined);
   const best = selectBootstrapMember(stable, requiredVoters, desired);
   if ("reason" in best) return buildWaitAction(best.reason);
-  if (best.from !== ownReport.from)
-    return buildWaitAction(
-      `waiting for ${getInstanceName(best.from)}, which has the most transactions, to bootstrap the group`,
-    );
+  if (best.from !== ownReport.from) return waitForBootstrapBy(getInstanceName(best.from), desired);
   if (group === undefined && desired.awaitsRestore)
     return buildWaitAction("waiting for the cluster's initial backup to be restored onto this volume");
   if (peerReports.some(({ changedAt }) => now - changedAt < MIN_STABLE_MS))
     return buildWaitAction("waiting for the state of the other members to stabilise");
   return requestVotesOrBootstrap(input, { group, requiredVoters });
 }
+
+const waitForBootstrapBy = (instance: string, { members }: DesiredGroupState): GroupAction =>
+  buildWaitAction(
+    members.includes(instance)
+      ? `waiting for ${instance}, which has the most transactions, to bootstrap the group`
+      : `waiting for ${instance}, which has the most transactions but is being removed; restore the previous spec.instances until the group has started`,
+  );
 
 /** Returns the members needed for the cluster's first bootstrap, or the reason why it cannot happen. */
 function findInitialMembers(input: GroupBootstrapInput): readonly MemberId[] | string {
@@ -96,7 +100,9 @@ function selectBootstrapMember(
   needed: readonly MemberId[],
   wanted: DesiredGroupState,
 ): StableReport | { readonly reason: string } {
-  const order = (id: MemberId): number => wanted.members.indexOf(getInstanceName(id));
+  // A member that is being removed never bootstraps, so it comes last.
+  const order = (id: MemberId): number =>
+    [...wanted.members, getInstanceName(id)].indexOf(getInstanceName(id));
   const listHolders = (getRequired: (other: StableReport) => GtidText): StableReport[] =>
     stable
       .filter(

@@ -181,6 +181,29 @@ test("after all members crash, the one with the most transactions bootstraps the
   expect(third?.commands).toEqual(["join", "found"]);
 });
 
+test("a group that fails during a scale-in bootstraps with the votes of the members being removed", async () => {
+  const members = await startHealthyGroup();
+  for (const member of members) member.crash();
+  intent = { ...intent, initialised: true, members: intent.members.slice(0, 1) };
+  const [first] = members;
+  await waitUntil("shop-0 has bootstrapped again", () => first?.commands.length === 2, LIMIT_MS);
+  await waitUntil("shop-0 is the leader", () => findLeader(members) === first);
+  expect(first?.commands).toEqual(["found", "found"]);
+});
+
+test("a scale-in must be reverted if only a member that is being removed has the last commit", async () => {
+  const members = await startHealthyGroup();
+  for (const member of members) member.crash();
+  members[2]!.transactionCount += 1;
+  const original = { ...intent, initialised: true };
+  intent = { ...original, members: intent.members.slice(0, 1) };
+  const isAdvised = () => members[0]!.topology.report().phase.includes("restore the previous spec.instances");
+  await waitUntil("shop-0 names the remedy", isAdvised, LIMIT_MS);
+  expect(findLeader(members)).toBeUndefined();
+  intent = original;
+  await waitUntil("shop-2 is the leader", () => findLeader(members) === members[2], LIMIT_MS);
+});
+
 test("a terminating primary switches over before it leaves the group", async () => {
   const members = await startHealthyGroup();
   const [first, ...others] = members;

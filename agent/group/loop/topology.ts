@@ -102,7 +102,9 @@ class GroupTopology implements ReplicationTopology {
       getDesiredState: () => this.getDesiredState(),
       getJoinSettings: () => this.getJoinSettings(),
       broadcastReport: (report) => {
-        for (const { name } of options.intent()?.members ?? [])
+        const members = (options.intent()?.members ?? []).map(({ name }) => name);
+        // A bootstrap also needs the votes of members that are being removed.
+        for (const name of new Set([...members, ...(report.asks?.needed ?? []).map(getInstanceName)]))
           options.peers.sendByName(name, report, report.type);
         options.metricsRecorder.recordMessage(report.type, "out");
       },

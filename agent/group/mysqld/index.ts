@@ -39,7 +39,8 @@ import { cloneFromGroupMember } from "../../raft/mysqld/actions/clone";
 import { drainPrimary } from "../../raft/mysqld/actions/quiesce";
 import { stopRemoteChannelForSwitchover } from "../../raft/mysqld/actions/remoteCluster";
 import { loadSiteDemotion, readSiteWriterRows, isReadOnlyBySiteRole } from "../../replicaCluster/rows";
-import { buildEmptyTransactionsSql } from "../../replicaCluster/sql";
+import { findSiteChannelRow } from "../../replicaCluster/channel";
+import { buildEmptyTransactionsSql, REMOVE_SITE_CHANNEL_SQL } from "../../replicaCluster/sql";
 import { MIN_FREE_BYTES, readFreeDiskBytes } from "../../store/diskFull";
 import { MYSQLD_RESTART_EXIT_CODE } from "../../supervisor/protocol";
 import type { LeadershipEpoch, MemberId } from "../../topology/member";
@@ -286,7 +287,11 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
     const account = getReplicationAccount(await this.options.secrets());
     await runUnloggedOnFencedServer(this.server, [buildGroupGrantSql(account)]);
     const statements = [...buildGroupSettingsSql(settings), buildSetConsistencySql(settings.consistency)];
-    await this.server.session("group").batch(statements, QUERY_TIMEOUT_MS);
+    const session = this.server.session("group");
+    await session.batch(statements, QUERY_TIMEOUT_MS);
+    // A former primary of a replica cluster, or its clone, would report the channel as stopped forever.
+    if (findSiteChannelRow(await session.query("SHOW REPLICA STATUS", QUERY_TIMEOUT_MS)))
+      await session.batch(REMOVE_SITE_CHANNEL_SQL, START_TIMEOUT_MS);
   }
 
   /** The AUTO_INCREMENT options must be among the requested options, because all others are reset. */
