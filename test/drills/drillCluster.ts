@@ -2,6 +2,8 @@
 
 export type InstanceCount = 1 | 3;
 
+export const USES_GROUP = process.env["TOPOLOGY"] === "group";
+
 /** The runbooks use this name in their commands. */
 export const DRILL_CLUSTER_NAME = "shop";
 

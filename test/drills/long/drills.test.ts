@@ -1,12 +1,13 @@
 /** The entry point of `make test-drills` (test/README.md#disaster-drills). */
 import { afterAll, beforeAll, test, type TestContext } from "vitest";
 import { readPositiveNumberFromEnv } from "../../kit/command/environment";
+import { USES_GROUP } from "../drillCluster";
 import { hasDrillPassed } from "../results";
 import { DRILLS } from "../rows";
 import { DrillRunner } from "../runner";
 import { selectDrillRuns, type DrillRun } from "../selection";
 
-const drills = DRILLS.filter(({ excludesGroup }) => !excludesGroup || process.env["TOPOLOGY"] !== "group");
+const drills = DRILLS.filter(({ excludesGroup }) => !excludesGroup || !USES_GROUP);
 const runs = selectDrillRuns(drills, (process.env["ONLY"] ?? "").split(",").filter(Boolean));
 const lastStartMs = Date.now() + readPositiveNumberFromEnv("MINUTES", 24 * 60) * 60_000;
 

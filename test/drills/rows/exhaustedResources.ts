@@ -10,7 +10,7 @@ import { readCluster, readClusterEvents, readInstancePods, readMemberStatus } fr
 import { createMemoryHungryTable, MEMORY_HUNGRY_QUERY } from "../../kit/clients/memoryHungryQuery";
 import type { DrillContext } from "../context";
 import type { Drill } from "../drill";
-import { BASE_SPEC } from "../drillCluster";
+import { BASE_SPEC, USES_GROUP } from "../drillCluster";
 import { connectToMember } from "../members";
 
 const MIB = 2 ** 20;
@@ -22,16 +22,21 @@ async function runMemoryHungryClient(drill: DrillContext): Promise<void> {
   await connection.end();
 }
 
+/** A second crash before the member has rejoined would stop the whole group. */
+async function waitForGroupToRecover(drill: DrillContext): Promise<void> {
+  if (USES_GROUP) await drill.waitUntilHealthy();
+}
+
 const crashUntilAlerted = (drill: DrillContext, crash = runMemoryHungryClient): Promise<void> =>
   drill.waitUntil("repeated crashes to be noticed", async () => {
     const alert = `ALERTS{namespace="${drill.namespace}",alertname="PorpoiseMemberRestarting"}`;
     if ((await drill.prometheus.queryInstant(alert)).length > 0) return true;
+    await waitForGroupToRecover(drill);
     await crash(drill).catch((error: unknown) => drill.log(String(error)));
     return false;
   });
 
-/** Uses the primary Service, so that each retry reaches the next primary. */
-/** The host has no route to cluster IPs, so this connects to the Service's endpoint. */
+/** Each retry reaches the next primary. The host has no route to cluster IPs, so this uses the endpoint. */
 async function connectToPrimaryService(drill: DrillContext): Promise<Connection> {
   const slice = resourceNames.primaryService(drill.cluster.name);
   const output = "jsonpath={.endpoints[0].addresses[0]}";
@@ -50,6 +55,7 @@ async function retryMemoryHungryQuery(drill: DrillContext): Promise<void> {
   await drill.waitUntil("the query to kill two different primaries", async () => {
     const members = (await readCluster(drill.cluster))?.status?.members ?? [];
     if (members.filter(({ lastEnd }) => lastEnd?.reason === "OutOfMemory").length >= 2) return true;
+    await waitForGroupToRecover(drill);
     const error = await runMemoryHungryQuery(connectToPrimaryService(drill)).then(() => "success", String);
     drill.log(`the client saw: ${error}`);
     expect(error).not.toMatch(/success|memory limit/);

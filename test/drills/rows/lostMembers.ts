@@ -3,11 +3,12 @@ import { expect } from "vitest";
 import { LABEL } from "../../../api/kinds/labels";
 import { CONTROLLER_PODS, resourceNames } from "../../../api/kinds/names";
 import { EXPORTER_COMPONENT } from "../../../capabilities/monitoring/deployment";
-import { healPodPartitions, partitionPod } from "../../../sandbox/faults";
+import { freezePodProcess, healPodPartitions, partitionPod } from "../../../sandbox/faults";
 import { kubectl } from "../../../sandbox/kube";
 import { readInstancePods } from "../../kit/cluster/read";
 import type { DrillContext } from "../context";
 import type { Drill } from "../drill";
+import { USES_GROUP } from "../drillCluster";
 import { findMember } from "../members";
 import { buildNodePoolSpec, losePods, provideNodePool, removeNodePools } from "../nodePool";
 import { REPLACEMENT_DRILLS } from "./replacement";
@@ -37,6 +38,8 @@ async function destroyMajority(drill: DrillContext): Promise<void> {
   const survivor = await findMember(drill, "replica");
   const lost = (await readInstancePods(drill.cluster)).filter(({ name }) => name !== survivor.name);
   const claims = lost.map(({ instance }) => resourceNames.dataVolume(instance));
+  // Otherwise the members would leave cleanly, and the survivor would keep the majority.
+  if (USES_GROUP) for (const { name } of lost) await freezePodProcess(`${drill.namespace}/${name}`, "mysqld");
   await drill.kubectl("delete", "pvc", ...claims, "--wait=false");
   await drill.kubectl("delete", "pods", ...lost.map(({ name }) => name), "--grace-period=1");
 }
