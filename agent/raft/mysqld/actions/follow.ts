@@ -47,6 +47,7 @@ import { stopReplicationThreads } from "./stopReplica";
 
 type FollowAction = Extract<MysqldAction, { name: "follow" }>;
 
+const ER_REPLICA_AM_INIT_REPOSITORY = 1872;
 const POLL_MS = 5;
 /**
  * This must fit within the time that the primary waits for members to repoint
@@ -148,9 +149,8 @@ async function startReplication(
     START_APPLIER_SQL,
   ];
   const mayFail = action.hasApplierError === true || channel.status?.["Replica_SQL_Running"] !== "Yes";
-  await (channel.hasBacklog && mayFail
-    ? runWhileApplierWaits(context, statements)
-    : context.batch(statements));
+  if (!channel.hasBacklog) await runRepairingChannel(context, statements);
+  else await (mayFail ? runWhileApplierWaits(context, statements) : context.batch(statements));
   server.source = source;
   server.remoteCatchUpSince = undefined;
   const running = await waitForReceiver(context, start);
@@ -220,6 +220,26 @@ async function shouldCloneInstead(
   const isLong = countGtids(parseGtidSet(executed)) > limits.maxReplayTransactions;
   server.replayedGtids = executed; // If their replay fails, the member is cloned after all.
   return isLong && replaysAllHistory !== true;
+}
+
+/**
+ * An interrupted change of source can leave the applier's position in a relay log that has been purged
+ * (mysql.md, Changing the source). The repair deletes the relay logs, so nothing may be left to apply.
+ */
+async function runRepairingChannel(
+  context: MysqldActionContext,
+  statements: readonly string[],
+): Promise<void> {
+  try {
+    await context.batch(statements);
+  } catch (error) {
+    if ((error as { readonly errno?: unknown }).errno !== ER_REPLICA_AM_INIT_REPOSITORY) throw error;
+    context.throwIfSuperseded();
+    context.server.options.log(
+      "resetting the replication channel because its position is in a deleted relay log",
+    );
+    await context.batch(["RESET REPLICA", ...statements]);
+  }
 }
 
 /**
