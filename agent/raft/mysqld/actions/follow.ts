@@ -25,7 +25,7 @@ import {
   redactMysqlError,
   type MysqldServer,
 } from "../../../mysqld/server";
-import type { SqlRow } from "../../../mysqld/connections/session";
+import { getMysqlErrorNumber, type SqlRow } from "../../../mysqld/connections/session";
 import { findErrantGtids, hasUnappliedTransactions, computeReceivedGtids } from "../gtidSets";
 import {
   SET_APPLIER_OPTIONS_SQL,
@@ -233,7 +233,7 @@ async function runRepairingChannel(
   try {
     await context.batch(statements);
   } catch (error) {
-    if ((error as { readonly errno?: unknown }).errno !== ER_REPLICA_AM_INIT_REPOSITORY) throw error;
+    if (getMysqlErrorNumber(error) !== ER_REPLICA_AM_INIT_REPOSITORY) throw error;
     context.throwIfSuperseded();
     context.server.options.log(
       "resetting the replication channel because its position is in a deleted relay log",

@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { UNKNOWN_ACCOUNT_ERRORS } from "../../../../api/mysql/loginErrors";
 import { writeCertificates } from "../../../kit/certificates";
 import { prepareDebianChroot } from "../../../kit/applications/packages";
 import { LoopbackCluster, LOOPBACK_PORTS } from "../../../kit/process/cluster";
@@ -103,7 +104,9 @@ test("a client certificate gives no access to a locked or deleted user", async (
   await expect(logIn("api")).rejects.toThrow(/is locked/);
   controller.delete("MySQLUser", "api");
   await waitUntil("the MySQLUser to be deleted", () => controller.find("MySQLUser", "api") === undefined);
-  await expect(logIn("api", certificate)).rejects.toThrow(DENIED);
+  await expect(logIn("api", certificate)).rejects.toMatchObject({
+    errno: expect.toBeOneOf([...UNKNOWN_ACCOUNT_ERRORS]),
+  });
   // A user recreated with the same name gets a different certificate, even with the same password.
   controller.kube.objects.delete("Secret retail/api-client");
   controller.applyUser("api", WITH_CERTIFICATE);

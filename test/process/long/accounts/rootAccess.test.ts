@@ -2,6 +2,7 @@
 import { connect } from "node:net";
 import type { Connection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { UNKNOWN_ACCOUNT_ERRORS } from "../../../../api/mysql/loginErrors";
 import { dumpAccounts } from "../../../../workloads/dump/accounts";
 import {
   TEST_MYSQL_ACCOUNTS,
@@ -48,7 +49,7 @@ async function login(at: LoopbackInstance, { tls = true, from = "127.0.0.1", pas
 const isRefused = (at: LoopbackInstance, from?: LoginOptions): Promise<boolean> =>
   login(at, from).then(
     () => false,
-    (error: { errno?: number }) => error.errno === 1045 || error.errno === 1130 || error.errno === 3118,
+    (error: { errno?: number }) => [...UNKNOWN_ACCOUNT_ERRORS, 1130, 3118].includes(error.errno),
   );
 const isConnected = (connection: Connection): Promise<boolean> =>
   connection.query("SELECT 1").then(
