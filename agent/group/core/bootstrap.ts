@@ -100,7 +100,7 @@ function selectBootstrapMember(
   needed: readonly MemberId[],
   wanted: DesiredGroupState,
 ): StableReport | { readonly reason: string } {
-  // A member that is being removed never bootstraps, so it comes last.
+  // A member that is being removed never bootstraps, so it comes last. Agents up to 0.5.0 put it first, and wait.
   const order = (id: MemberId): number =>
     [...wanted.members, getInstanceName(id)].indexOf(getInstanceName(id));
   const listHolders = (getRequired: (other: StableReport) => GtidText): StableReport[] =>

@@ -259,6 +259,10 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
     // MySQL chooses the donor only if no member is marked.
     if (joinSettings.forceClone) await this.server.corruption.saveDonorMark(undefined);
     await this.prepare(joinSettings);
+    const session = this.server.session("group");
+    // A former primary of a replica cluster, or its clone, would report the channel as stopped forever.
+    if (findSiteChannelRow(await session.query("SHOW REPLICA STATUS", QUERY_TIMEOUT_MS)))
+      await session.batch(REMOVE_SITE_CHANNEL_SQL, START_TIMEOUT_MS);
     await this.startGroupReplication();
   }
 
@@ -287,11 +291,7 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
     const account = getReplicationAccount(await this.options.secrets());
     await runUnloggedOnFencedServer(this.server, [buildGroupGrantSql(account)]);
     const statements = [...buildGroupSettingsSql(settings), buildSetConsistencySql(settings.consistency)];
-    const session = this.server.session("group");
-    await session.batch(statements, QUERY_TIMEOUT_MS);
-    // A former primary of a replica cluster, or its clone, would report the channel as stopped forever.
-    if (findSiteChannelRow(await session.query("SHOW REPLICA STATUS", QUERY_TIMEOUT_MS)))
-      await session.batch(REMOVE_SITE_CHANNEL_SQL, START_TIMEOUT_MS);
+    await this.server.session("group").batch(statements, QUERY_TIMEOUT_MS);
   }
 
   /** The AUTO_INCREMENT options must be among the requested options, because all others are reset. */

@@ -48,7 +48,12 @@ const buildPrimaryWithPeer = (role: "voter" | "learner", receiving = false): Rep
   peers: [{ name: "shop-2", memberId: "shop-2.1", role, receiving }],
 });
 
-function buildInstances({ reports, podAgeSeconds = 86_400, terminating }: Incident): ObservedInstance[] {
+function buildInstances({
+  reports,
+  podAgeSeconds = 86_400,
+  terminating,
+  spec,
+}: Incident): ObservedInstance[] {
   const voters = reports.flatMap((report, index) => (report?.role === "learner" ? [] : `shop-${index}.1`));
   const common: Report = {
     configuration: { term: 1, version: 1, voters, witnesses: [], k: 1 },
@@ -61,7 +66,7 @@ function buildInstances({ reports, podAgeSeconds = 86_400, terminating }: Incide
     const name = `shop-${index}`;
     return {
       name,
-      isInSpec: true,
+      isInSpec: index < (spec?.instances ?? Infinity),
       kind: report?.role === "learner" ? "learner" : "voter",
       group: INSTANCES_GROUP,
       pod: { uid: name, ip: "10.0.0.1", phase: "Running", terminating: name === terminating, createdAt },
@@ -108,6 +113,12 @@ const RESTART = "kubectl delete pod shop-2-0 -n retail";
 
 const INCIDENTS: readonly Incident[] = [
   { name: "a healthy cluster", reports: [PRIMARY, READY, READY], command: undefined },
+  {
+    name: "a group that has lost the members that it was removing",
+    reports: [{}, undefined, undefined],
+    spec: { topology: "group", instances: 1 },
+    command: `kubectl patch mysql shop -n retail --type=merge -p '{"spec":{"instances":3}}'`,
+  },
   { name: "a stopped applier", reports: [PRIMARY, READY, STOPPED], command: REBUILD },
   {
     name: "a stopped applier while the other replica's pod terminates",

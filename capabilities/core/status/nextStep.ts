@@ -347,13 +347,33 @@ function adviseAgentUpdate(name: string, facts: ClusterStatusContext): NextStep 
 }
 
 function adviseFailover(facts: ClusterStatusContext, conditions: readonly ClusterCondition[]): NextStep {
-  const { cluster, members, now } = facts;
+  const { cluster, now } = facts;
   // Other reasons, such as a certificate mismatch or a planned restart, have their own remedies.
   const isDown = conditions.some(
     (one) =>
       one.type === "Available" && one.status === "False" && (isAboutMembers(one) || one.reason === "Stopped"),
   );
   if (!isDown || !hasLasted(cluster.status?.unavailableSince, ELECTION_GRACE_MS, now)) return undefined;
+  return adviseRevertingScaleIn(facts) ?? adviseElection(facts);
+}
+
+/** A group's bootstrap needs the members that are being removed, and a quorum recovery ignores them. */
+function adviseRevertingScaleIn(facts: ClusterStatusContext): NextStep {
+  const { cluster, members } = facts;
+  if (cluster.spec.topology !== "group") return undefined;
+  const limit = cluster.spec.instances + members.assessments.length;
+  const names = listInstanceNames({ ...cluster, spec: { ...cluster.spec, instances: limit } });
+  const instances = 1 + Math.max(...members.assessments.map(({ name }) => names.indexOf(name)));
+  if (instances <= cluster.spec.instances) return undefined;
+  return {
+    message:
+      "The instances that are being removed may have the last commits. Keep them until there is a primary.",
+    command: formatPatch(facts, { instances }),
+  };
+}
+
+function adviseElection(facts: ClusterStatusContext): NextStep {
+  const { cluster, members } = facts;
   if (members.needsRecovery) return adviseFormerSize(facts, members.missingVoters) ?? adviseRecovery(facts);
   // Just after a data swap, only the restoring member knows the voters.
   if (members.all.every(({ member }) => member && !member.configuration))

@@ -29,7 +29,9 @@ import { getMysqlErrorNumber, type SqlRow } from "../../../mysqld/connections/se
 import { findErrantGtids, hasUnappliedTransactions, computeReceivedGtids } from "../gtidSets";
 import {
   SET_APPLIER_OPTIONS_SQL,
+  buildChangeDefaultChannelSql,
   buildChangeSourceSql,
+  toSourceDelaySeconds,
   RELAXED_DURABILITY_SQL,
   getReplicationAccount,
   START_APPLIER_SQL,
@@ -238,7 +240,9 @@ async function runRepairingChannel(
     context.server.options.log(
       "resetting the replication channel because its position is in a deleted relay log",
     );
-    await context.batch(["RESET REPLICA", ...statements]);
+    // The reset also clears the delay, which must be back before the applier starts.
+    const delay = `SOURCE_DELAY=${toSourceDelaySeconds(context.server.delayMs)}`;
+    await context.batch(["RESET REPLICA", buildChangeDefaultChannelSql([delay]), ...statements]);
   }
 }
 

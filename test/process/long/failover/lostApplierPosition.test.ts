@@ -31,12 +31,15 @@ async function restartWithLostPosition(): Promise<void> {
   await expect(replica.sql("START REPLICA SQL_THREAD")).rejects.toMatchObject({ errno: 1872 });
 }
 
-test("a replica that has applied everything resets its channel and replicates again", async () => {
+test("a replica that has applied everything resets its channel, keeps its delay and replicates again", async () => {
   await replica.sql("STOP REPLICA IO_THREAD");
   await replica.sql(`DO WAIT_FOR_EXECUTED_GTID_SET('${String(await readRetrieved())}')`);
   await restartWithLostPosition();
-  await replica.run(1, follow);
-  await primary.sql("CREATE DATABASE repaired");
+  const executed = await replica.executedGtids();
+  replica.mysql.setDelay(3_600_000);
+  await Promise.all([primary.sql("CREATE DATABASE repaired"), replica.run(1, follow)]);
+  expect(await replica.executedGtids()).toBe(executed);
+  replica.mysql.setDelay(0);
   const list = () => replica.sql("SHOW DATABASES LIKE 'repaired'");
   await waitUntil("the database to be replicated", async () => (await list()).length === 1);
 });
