@@ -20,5 +20,14 @@ export const removeNodePools = (namespaces: readonly string[]): Promise<string> 
 /** Deletes the pods that match a selector. Their replacements stay Pending until `provideNodePool`. */
 export async function losePods(drill: DrillContext, selector: string): Promise<void> {
   await removeNodePools([drill.namespace]);
-  await drill.kubectl("delete", "pods", "-l", selector, "--grace-period=1");
+  const readUids = async (): Promise<string[]> =>
+    (await drill.kubectl("get", "pods", "-l", selector, "-o", "jsonpath={.items[*].metadata.uid}")).split(
+      " ",
+    );
+  const lost = await readUids();
+  // kubectl can wait forever if a StatefulSet has already created another pod of the same name.
+  await drill.kubectl("delete", "pods", "-l", selector, "--grace-period=1", "--wait=false");
+  await drill.waitUntil("the pods to be gone", async () =>
+    (await readUids()).every((uid) => !lost.includes(uid)),
+  );
 }
