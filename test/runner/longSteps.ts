@@ -78,7 +78,7 @@ function defineDrillStep(topology = ""): TestStep {
   const file = "test/drills/long/drills.test.ts";
   const step = defineVitestStep("drills", 240, {
     files: [file],
-    environment: ["RESUME=1", `TOPOLOGY=${topology}`],
+    environment: ["RESUME=1", `TOPOLOGY=${topology}`, ...(topology === "group" ? ["LANES=2"] : [])],
   });
   const name = topology ? `${file} with topology ${topology}` : file;
   return { ...withSkipReasons(name, step), reset: () => removeDrillResults(topology) };

@@ -194,10 +194,10 @@ test("a group that fails during a scale-in bootstraps with the votes of the memb
 test("a scale-in must be reverted if only a member that is being removed has the last commit", async () => {
   const members = await startHealthyGroup();
   for (const member of members) member.crash();
-  members[2]!.transactionCount += 1;
+  members[2].transactionCount += 1;
   const original = { ...intent, initialised: true };
   intent = { ...original, members: intent.members.slice(0, 1) };
-  const isAdvised = () => members[0]!.topology.report().phase.includes("restore the previous spec.instances");
+  const isAdvised = () => members[0].topology.report().phase.includes("restore the previous spec.instances");
   await waitUntil("shop-0 names the remedy", isAdvised, LIMIT_MS);
   expect(findLeader(members)).toBeUndefined();
   intent = original;
