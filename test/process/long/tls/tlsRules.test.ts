@@ -77,7 +77,7 @@ test("Router tells a plain-text client that TLS is required when its key is not 
 
 test("Router enforces REQUIRE SSL per account, and other accounts still log in without TLS", async () => {
   const probe = await startRouter("rsa");
-  await primary.sql(`CREATE USER manual IDENTIFIED BY '${password}' REQUIRE SSL`);
+  await primary.sql(`CREATE USER 'manual' IDENTIFIED BY '${password}' REQUIRE SSL`);
   const declare = async (require: "ssl" | "none") => {
     const user = buildTestUser("declared", { hashes: [hashMysqlPassword(password)], require });
     const document = buildAccountsDocument(cluster.intent.clusterId, { users: [user], behindRouter: true });
