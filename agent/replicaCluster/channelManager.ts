@@ -16,6 +16,7 @@ import {
   type SiteChannelState,
   type SourceCommitTimes,
 } from "./channel";
+import { removeSiteChannel } from "./removeChannel";
 import { ReplicationProgress } from "./progress";
 import {
   buildSetSiteDelaySql,
@@ -172,9 +173,7 @@ export class SiteChannelManager {
   }
 
   async removeChannel(): Promise<void> {
-    const { session } = this;
-    if (findSiteChannelRow(await session.query("SHOW REPLICA STATUS", QUERY_TIMEOUT_MS)))
-      await session.batch(REMOVE_SITE_CHANNEL_SQL, QUERY_TIMEOUT_MS);
+    await removeSiteChannel(this.session, QUERY_TIMEOUT_MS);
     this.channel = this.linkAddress = this.progress = undefined;
   }
 }

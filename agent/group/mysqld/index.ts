@@ -39,8 +39,8 @@ import { cloneFromGroupMember } from "../../raft/mysqld/actions/clone";
 import { drainPrimary } from "../../raft/mysqld/actions/quiesce";
 import { stopRemoteChannelForSwitchover } from "../../raft/mysqld/actions/remoteCluster";
 import { loadSiteDemotion, readSiteWriterRows, isReadOnlyBySiteRole } from "../../replicaCluster/rows";
-import { findSiteChannelRow } from "../../replicaCluster/channel";
-import { buildEmptyTransactionsSql, REMOVE_SITE_CHANNEL_SQL } from "../../replicaCluster/sql";
+import { removeSiteChannel } from "../../replicaCluster/removeChannel";
+import { buildEmptyTransactionsSql } from "../../replicaCluster/sql";
 import { MIN_FREE_BYTES, readFreeDiskBytes } from "../../store/diskFull";
 import { MYSQLD_RESTART_EXIT_CODE } from "../../supervisor/protocol";
 import type { LeadershipEpoch, MemberId } from "../../topology/member";
@@ -259,10 +259,8 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
     // MySQL chooses the donor only if no member is marked.
     if (joinSettings.forceClone) await this.server.corruption.saveDonorMark(undefined);
     await this.prepare(joinSettings);
-    const session = this.server.session("group");
     // A former primary of a replica cluster, or its clone, would report the channel as stopped forever.
-    if (findSiteChannelRow(await session.query("SHOW REPLICA STATUS", QUERY_TIMEOUT_MS)))
-      await session.batch(REMOVE_SITE_CHANNEL_SQL, START_TIMEOUT_MS);
+    await removeSiteChannel(this.server.session("group"), QUERY_TIMEOUT_MS, START_TIMEOUT_MS);
     await this.startGroupReplication();
   }
 

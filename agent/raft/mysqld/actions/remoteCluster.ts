@@ -6,6 +6,7 @@ import type { GtidText } from "../../../../api/mysql/gtid";
 import type { MysqldServer } from "../../../mysqld/server";
 import { subtractGtidText, unionGtidText } from "../../core/logComparison";
 import { findSiteChannelRow } from "../../../replicaCluster/channel";
+import { removeSiteChannel } from "../../../replicaCluster/removeChannel";
 import { isSourceOrReplicaCluster } from "../../../replicaCluster/rows";
 import {
   SITE_TABLE_EXISTS_SQL,
@@ -30,13 +31,9 @@ export async function stopRemoteChannelForSwitchover({
   server.session(SITE_SESSION_NAME).abort(new Error("a switchover has started"));
   await server.waitForKilledStatements();
   const session = server.session("leaveSite");
-  const leave = async (): Promise<void> => {
-    if (findSiteChannelRow(await session.query("SHOW REPLICA STATUS", STOP_TIMEOUT_MS)))
-      await session.batch(REMOVE_SITE_CHANNEL_SQL, STOP_TIMEOUT_MS);
-  };
   // A channel that hangs is killed with the other sessions, and what it applies also reaches the switchover
   // target.
-  await leave().catch(() => undefined);
+  await removeSiteChannel(session, STOP_TIMEOUT_MS).catch(() => undefined);
   throwIfSuperseded();
 }
 
