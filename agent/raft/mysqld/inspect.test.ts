@@ -55,7 +55,8 @@ function createAgentMysqld(readOnlyTimeoutMs = 100, isDurabilityRelaxed = false)
     paths: {
       socket: at("mysqld"),
       supervisorSocket: at("supervisor"),
-      datadir: at("mysql"),
+      // The volume does not exist, so the agent's disk probe cannot create a file while the directory is removed.
+      datadir: at("volume/mysql"),
       runDirectory: directory,
       discardedDirectory: "",
       userConfig: "",
