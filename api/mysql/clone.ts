@@ -8,10 +8,9 @@ import { toBareOptionName } from "./options";
  * 1 Gbit/s link carries about 120 MiB/s (gp3: 125). A replica gives half of that, because commits may
  * depend on its acknowledgement while a member is
  * down. The primary gives a quarter, because it handles all writes. Data is sent as it is read, so one limit
- * covers both disk and network. Without a primary there is no limit (0): no client is slowed down, and all
- * may be waiting for the clone.
+ * covers both disk and network.
  */
-export const CLONE_MIB_PER_S = { replica: 64, primary: 32, nobody: 0 } as const;
+export const CLONE_MIB_PER_S = { replica: 64, primary: 32 } as const;
 
 export type CloneDonorRole = keyof typeof CLONE_MIB_PER_S;
 

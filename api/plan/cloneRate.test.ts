@@ -32,7 +32,16 @@ test("returns to the minimum as soon as clients arrive", () => {
 });
 
 test("never limits a clone for which writes are waiting", () => {
-  expect(updateCloneRate(createCloneRateState(0), { mibPerS: 9, members: [] }).limit).toBe(0);
+  const closedLeader = { ...HEALTHY, role: "replica" } as const;
+  for (const members of [[], [undefined], [closedLeader, closedLeader]])
+    expect(updateCloneRate(createCloneRateState(32, true), { mibPerS: 9, members }).limit).toBe(0);
+});
+
+test("limits a clone that started without a primary once there is one, even if it stops responding", () => {
+  const open = { mibPerS: 900, members: [{ ...HEALTHY, role: "primary" } as const] };
+  const limited = updateCloneRate(createCloneRateState(32, true), open);
+  expect(limited.limit).toBe(32);
+  expect(updateCloneRate(limited, { mibPerS: 32, members: [undefined] }).limit).toBe(32);
 });
 
 test("lowers the limit when commits wait longer for acknowledgements", () => {

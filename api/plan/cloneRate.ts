@@ -28,7 +28,9 @@ const MAX_LAG_MS = 2_000;
 /** The pause before the next increase. It grows after each failed attempt, because clients pay for those. */
 const PAUSE_STEPS = { first: 3, factor: 3, factorAtCapacity: 40, max: 300 } as const;
 
-export type MemberLoadReport = Pick<MemberStatus, "load" | "lagMs" | "writeProbe">;
+export type MemberLoadReport = Pick<MemberStatus, "load" | "lagMs" | "writeProbe"> & {
+  readonly role?: MemberStatus["role"];
+};
 
 export interface CloneRateSample {
   /** The rate during the last second. Absent without the Performance Schema. */
@@ -41,6 +43,8 @@ export interface CloneRateState {
   readonly minimum: number;
   /** 0 means unlimited. */
   readonly limit: number;
+  /** The leader has not accepted writes since the clone started, and may be waiting for it. */
+  readonly isUrgent: boolean;
   /** The number of samples in which data was arriving. */
   readonly copyingSamples: number;
   /** The measurements of the current step. */
@@ -53,9 +57,10 @@ export interface CloneRateState {
   readonly nextPauseSteps: number;
 }
 
-export const createCloneRateState = (minimum: number): CloneRateState => ({
+export const createCloneRateState = (minimum: number, isUrgent = false): CloneRateState => ({
   minimum,
-  limit: minimum,
+  limit: isUrgent ? 0 : minimum,
+  isUrgent,
   copyingSamples: 0,
   samples: [],
   remainingPauseSteps: 0,
@@ -64,8 +69,9 @@ export const createCloneRateState = (minimum: number): CloneRateState => ({
 
 /** Call this before the clone starts, and then at each CLONE_RATE_INTERVAL_MS. */
 export function updateCloneRate(state: CloneRateState, sample: CloneRateSample): CloneRateState {
-  if (state.minimum === 0) return state;
-  return applySample({ ...state, copyingSamples: state.copyingSamples + (sample.mibPerS ? 1 : 0) }, sample);
+  const isUrgent = state.isUrgent && sample.members.at(-1)?.role !== "primary";
+  const next = { ...state, isUrgent, copyingSamples: state.copyingSamples + (sample.mibPerS ? 1 : 0) };
+  return isUrgent ? next : applySample(next, sample);
 }
 
 function applySample(state: CloneRateState, { mibPerS, members }: CloneRateSample): CloneRateState {

@@ -6,17 +6,10 @@
  * https://dev.mysql.com/doc/refman/9.7/en/clone-plugin-options-variables.html). `clone_block_ddl`
  * stays OFF, so ALTER TABLE on the donor waits only while changed pages are copied.
  */
-import {
-  CLONE_BANDWIDTH_OPTION,
-  CLONE_MIB_PER_S,
-  CLONE_SPEED_QUERY,
-  parseCloneMibPerS,
-  type CloneDonorRole,
-} from "../../../api/mysql/clone";
+import { CLONE_BANDWIDTH_OPTION, CLONE_SPEED_QUERY, parseCloneMibPerS } from "../../../api/mysql/clone";
 import { toBareOptionName } from "../../../api/mysql/options";
 import {
   CLONE_RATE_INTERVAL_MS,
-  createCloneRateState,
   updateCloneRate,
   type CloneRateSample,
   type CloneRateState,
@@ -42,15 +35,11 @@ export function computeCloneLimitOptions(userConfig: string, mibPerS: number): R
 
 /** Keeps the limits of one clone in line with the cluster's headroom (docs/adr/0110). */
 export class CloneLimiter {
-  private state: CloneRateState;
-
   constructor(
     private readonly server: MysqldServer,
     private readonly donor: MemberId,
-    donorRole: CloneDonorRole,
-  ) {
-    this.state = createCloneRateState(CLONE_MIB_PER_S[donorRole]);
-  }
+    private state: CloneRateState,
+  ) {}
 
   /** Sets the limits that the user has not set. @throws the server's error */
   async applyLimits(): Promise<void> {

@@ -4,7 +4,8 @@
  */
 import { isIP } from "node:net";
 import { getInstanceName } from "../../../../api/kinds/names";
-import type { CloneDonorRole } from "../../../../api/mysql/clone";
+import { CLONE_MIB_PER_S } from "../../../../api/mysql/clone";
+import { createCloneRateState, type CloneRateState } from "../../../../api/plan/cloneRate";
 import { WAITING_FOR_DONOR_STAGE } from "../../../../api/wire/clone";
 import type { Corruption } from "../../../../api/wire/corruption";
 import { quoteAccount, quoteString } from "../../../../api/mysql/quote";
@@ -66,7 +67,7 @@ export const cloneFromDonor: MysqldActionHandler<"clone"> = async (context, acti
         nextGtids,
       );
       const role = source.donor === action.leader ? "primary" : "replica";
-      await runClone(server, source, action.urgent === true ? "nobody" : role);
+      await runClone(server, source, createCloneRateState(CLONE_MIB_PER_S[role], action.urgent));
     } catch (error) {
       if (!isDataIntact || !(await isDataIntactAfterError(server, error))) throw error;
       const aborted = { type: "cloneAborted", term, reason: getErrorMessage(error) } as const;
@@ -245,7 +246,7 @@ export async function cloneFromGroupMember(server: MysqldServer, donor: MemberId
   try {
     await session.batch(["SET GLOBAL offline_mode=ON", "SET GLOBAL super_read_only=OFF"]);
     await rollBackPrepared(session);
-    await runClone(server, { donor, password }, "replica");
+    await runClone(server, { donor, password }, createCloneRateState(CLONE_MIB_PER_S.replica));
     await next.exit;
   } catch (error) {
     next.forget();
@@ -257,7 +258,7 @@ export async function cloneFromGroupMember(server: MysqldServer, donor: MemberId
 async function runClone(
   server: MysqldServer,
   { donor, password }: CloneSource,
-  donorRole: CloneDonorRole,
+  initialRate: CloneRateState,
 ): Promise<void> {
   const { options } = server;
   const session = server.session("clone");
@@ -265,7 +266,7 @@ async function runClone(
   // CLONE does not support IPv6 addresses (MySQL Reference Manual, 7.6.7.3).
   const { host, port } = isIP(known.host) === 6 ? options.resolveHostname(donor) : known;
   const { username } = getReplicationAccount(await options.secrets());
-  const limiter = new CloneLimiter(server, donor, donorRole);
+  const limiter = new CloneLimiter(server, donor, initialRate);
   await limiter.applyLimits();
   await session.query(`SET GLOBAL clone_valid_donor_list=${quoteString(`${host}:${port}`)}`);
   for (const [name, file] of [
