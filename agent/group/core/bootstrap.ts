@@ -66,7 +66,7 @@ const waitForBootstrapBy = (instance: string, { members }: DesiredGroupState): G
   buildWaitAction(
     members.includes(instance)
       ? `waiting for ${instance}, which has the most transactions, to bootstrap the group`
-      : `waiting for ${instance}, which has the most transactions but is being removed; restore the previous spec.instances until the group has started`,
+      : `waiting for ${instance}, which has the most transactions but is being removed; restore the previous spec.instances and spec.skipOrdinals until the group has started`,
   );
 
 /** Returns the members needed for the cluster's first bootstrap, or the reason why it cannot happen. */

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { ANNOTATION } from "../../../api/kinds/labels";
 import { INSTANCES_GROUP } from "../../../api/kinds/members";
-import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
+import { listInstanceOrdinals, type MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import {
   buildSampleCluster,
@@ -66,7 +66,7 @@ function buildInstances({
     const name = `shop-${index}`;
     return {
       name,
-      isInSpec: index < (spec?.instances ?? Infinity),
+      isInSpec: listInstanceOrdinals({ instances: reports.length, ...spec }).includes(index),
       kind: report?.role === "learner" ? "learner" : "voter",
       group: INSTANCES_GROUP,
       pod: { uid: name, ip: "10.0.0.1", phase: "Running", terminating: name === terminating, createdAt },
@@ -118,6 +118,12 @@ const INCIDENTS: readonly Incident[] = [
     reports: [{}, undefined, undefined],
     spec: { topology: "group", instances: 1 },
     command: `kubectl patch mysql shop -n retail --type=merge -p '{"spec":{"instances":3}}'`,
+  },
+  {
+    name: "a group that has lost a member that skipOrdinals was removing",
+    reports: [undefined, {}, {}],
+    spec: { topology: "group", instances: 2, skipOrdinals: [0, 5] },
+    command: `kubectl patch mysql shop -n retail --type=merge -p '{"spec":{"instances":3,"skipOrdinals":[5]}}'`,
   },
   { name: "a stopped applier", reports: [PRIMARY, READY, STOPPED], command: REBUILD },
   {

@@ -5,8 +5,8 @@
 import { isAboutMembers, NEXT_STEP_INTRODUCTION } from "../../../api/kinds/conditions";
 import { usesEphemeralStorage } from "../../../api/kinds/ephemeralStorage";
 import { readFencedInstances } from "../../../api/kinds/fences";
-import { listInstanceNames } from "../../../api/kinds/mysqlcluster";
-import { resourceNames } from "../../../api/kinds/names";
+import { listInstanceNames, listInstanceOrdinals } from "../../../api/kinds/mysqlcluster";
+import { parseInstanceOrdinal, resourceNames } from "../../../api/kinds/names";
 import { formatQuantity, parseQuantity } from "../../../api/kinds/quantity";
 import { listExtraVolumes } from "../../../api/plan/extraVolumes";
 import {
@@ -359,17 +359,28 @@ function adviseFailover(facts: ClusterStatusContext, conditions: readonly Cluste
 
 /** A group's bootstrap needs the members that are being removed, and a quorum recovery ignores them. */
 function adviseRevertingScaleIn(facts: ClusterStatusContext): NextStep {
-  const { cluster, members } = facts;
-  if (cluster.spec.topology !== "group") return undefined;
-  const limit = cluster.spec.instances + members.assessments.length;
-  const names = listInstanceNames({ ...cluster, spec: { ...cluster.spec, instances: limit } });
-  const instances = 1 + Math.max(...members.assessments.map(({ name }) => names.indexOf(name)));
-  if (instances <= cluster.spec.instances) return undefined;
+  if (facts.cluster.spec.topology !== "group") return undefined;
+  const spec = buildSpecWithAllMembers(facts);
+  if (!spec) return undefined;
   return {
     message:
       "The instances that are being removed may have the last commits. Keep them until there is a primary.",
-    command: formatPatch(facts, { instances }),
+    command: formatPatch(facts, spec),
   };
+}
+
+/** Returns the change after which the spec has every member, or undefined if it already has them. */
+function buildSpecWithAllMembers({ cluster, members }: ClusterStatusContext): object | undefined {
+  const current = listInstanceOrdinals(cluster.spec);
+  const kept = members.assessments.flatMap(
+    ({ name }) => parseInstanceOrdinal(cluster.metadata.name, name) ?? [],
+  );
+  if (kept.every((ordinal) => current.includes(ordinal))) return undefined;
+  const last = Math.max(...current, ...kept);
+  const skipped = cluster.spec.skipOrdinals ?? [];
+  const skipOrdinals = skipped.filter((ordinal) => !kept.includes(ordinal));
+  const instances = last + 1 - skipOrdinals.filter((ordinal) => ordinal < last).length;
+  return skipOrdinals.length === skipped.length ? { instances } : { instances, skipOrdinals };
 }
 
 function adviseElection(facts: ClusterStatusContext): NextStep {
