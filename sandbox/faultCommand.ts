@@ -49,7 +49,10 @@ export const FAULT_COMMAND_USAGE = Object.keys(FAULTS)
 /** Injects one fault. @throws UserFacingError for an unknown name or too few arguments. */
 export async function runFaultCommand([name, ...args]: readonly string[]): Promise<void> {
   const usage = Object.keys(FAULTS).find((text) => text.split(" ")[0] === name);
-  if (usage === undefined) throw new UserFacingError(`Available faults:\n${Object.keys(FAULTS).join("\n")}`);
+  if (usage === undefined)
+    throw new UserFacingError(
+      `Available faults, where POD is NAME or NAMESPACE/NAME:\n${Object.keys(FAULTS).join("\n")}`,
+    );
   const required = usage
     .split(" ")
     .slice(1)

@@ -60,8 +60,22 @@ function validateMultiPrimary({
         remedy: "Remove it.",
       }),
     );
+  // This is not rejected, because clients can choose another level for their sessions.
+  const isolation = Object.keys(config)
+    .filter((option) => toBareOptionName(option) === "transaction_isolation")
+    .filter((option) => /serializable/i.test(String(config[option])))
+    .map((option) =>
+      createAdvice(
+        ["spec", "config", option],
+        "in multi-primary mode, every write at the SERIALIZABLE level fails with error 3098. Choose another level.",
+      ),
+    );
   const { multiPrimary, writers } = previous?.spec.group ?? {};
   const addsWriters = multiPrimary !== true || (group.writers === "all" && writers !== "all");
   const advice = addsWriters ? MULTI_PRIMARY_ADVICE : [];
-  return [...numbering, ...advice.map((text) => createAdvice(["spec", "group", "multiPrimary"], text))];
+  return [
+    ...numbering,
+    ...isolation,
+    ...advice.map((text) => createAdvice(["spec", "group", "multiPrimary"], text)),
+  ];
 }

@@ -85,6 +85,20 @@ const rows: ValidationCase[] = [
     ],
   },
   {
+    name: "warns that a default of SERIALIZABLE stops writes in multi-primary mode",
+    next: buildShopCluster({
+      topology: "group",
+      group: { multiPrimary: true },
+      config: { "transaction-isolation": "serializable" },
+    }),
+    expectedMessages: [
+      PRIMARY_KEY_ADVICE,
+      "advice: in multi-primary mode, every write at the SERIALIZABLE level fails with error 3098. Choose another level.",
+      "advice: in multi-primary mode, MySQL rejects SERIALIZABLE transactions and cascading foreign keys.",
+      "advice: DDL during writes on other members can stop them or silently change rows. Turn multiPrimary off for migrations.",
+    ],
+  },
+  {
     name: "accepts Group Replication in a replica cluster",
     next: buildShopCluster({ topology: "group", replicaOf: { cluster: "west" } }),
     expectedMessages: [

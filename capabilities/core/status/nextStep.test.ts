@@ -270,3 +270,17 @@ for (const incident of INCIDENTS)
   test(`chooses the next step for ${incident.name}`, () => {
     expect(computeStatus(incident).nextStep?.command).toBe(incident.command);
   });
+
+test.each([
+  [false, "No data is lost."],
+  [true, "can differ if DDL ran among several writers"],
+])("with multiPrimary: %s, the advice to rebuild a stopped applier says: %s", (multiPrimary, text) => {
+  const spec = { topology: "group", group: { multiPrimary } } as const;
+  const { nextStep } = computeStatus({
+    name: "",
+    reports: [PRIMARY, READY, STOPPED],
+    spec,
+    command: REBUILD,
+  });
+  expect(nextStep?.message).toContain(text);
+});

@@ -277,6 +277,13 @@ function isBeyondRepair(
   );
 }
 
+function describeKeptData({ state }: AssessedMember, { cluster }: ClusterStatusContext): string {
+  if (state === "Corrupt") return "No commit is lost, but the donor is not verified first.";
+  return state === "ApplierStopped" && cluster.spec.group?.multiPrimary === true
+    ? "No commit is lost, but it gets the donor's rows, which can differ if DDL ran among several writers."
+    : "No data is lost.";
+}
+
 function adviseRebuildOf(target: AssessedMember, facts: ClusterStatusContext): NextStep {
   const { name, state } = target;
   const { assessed } = facts.members;
@@ -284,8 +291,6 @@ function adviseRebuildOf(target: AssessedMember, facts: ClusterStatusContext): N
   if (verdict === "oldAgent") return adviseAgentUpdate(name, facts);
   if (verdict !== "wipe" && verdict !== "inPlace") return undefined;
   const loss = describeRebuildLoss(assessed, target);
-  const assurance =
-    state === "Corrupt" ? "No commit is lost, but the donor is not verified first." : "No data is lost.";
   // Without --force, the rebuild of an undamaged member waits for all others to be ready.
   const flags = [
     ...(loss === undefined ? [] : ["--accept-loss"]),
@@ -293,7 +298,7 @@ function adviseRebuildOf(target: AssessedMember, facts: ClusterStatusContext): N
   ];
   const sentences = [
     describeRebuild(target),
-    loss === undefined ? assurance : `This discards data: ${name} ${loss}.`,
+    loss === undefined ? describeKeptData(target, facts) : `This discards data: ${name} ${loss}.`,
     ...(verdict === "inPlace" && assessed.isOpen ? ["Reads and writes may stop during the clone."] : []),
   ];
   return {

@@ -1,4 +1,5 @@
 /** Explains why members cannot serve, from the errors that their agents report. */
+import { hasFullVolume } from "../../../api/plan/memberAssessment";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { resourceNames } from "../../../api/kinds/names";
 
@@ -26,10 +27,11 @@ export const isAwaitingClone = ({ mysqld, cause }: MemberStatus): boolean =>
   cause !== undefined && (mysqld === "cloning" || cause.startsWith("failed to clone from "));
 
 /**
- * A keyring error includes its own remedy, and Stalled has the one for an OOM kill. Agents up to 0.3.0 send no
- * `causeReason`, so their text is matched.
+ * A keyring error includes its own remedy, and other conditions have those for an OOM kill and a full volume.
+ * Agents up to 0.3.0 send no `causeReason`, so their text is matched.
  */
-function includesRemedy({ cause = "", causeReason }: MemberStatus): boolean {
+function includesRemedy({ cause = "", causeReason, disk }: MemberStatus): boolean {
+  if (hasFullVolume({ disk })) return true;
   return causeReason === undefined
     ? /\bof Secret |^Secret /.test(cause)
     : causeReason === "KeyringUnavailable" || causeReason === "OutOfMemory";

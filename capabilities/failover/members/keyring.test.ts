@@ -40,6 +40,7 @@ test("reports a key that looks accidental without stalling the cluster", () => {
 test.each([
   { causeReason: "KeyringUnavailable", cause: "the key is missing", hasAdvice: false },
   { causeReason: "Other", cause: "Secret vault is missing", hasAdvice: true },
+  { causeReason: "Other", cause: "ENOSPC", disk: { freeBytes: 0, totalBytes: 2 ** 30 }, hasAdvice: false },
   { causeReason: "FutureReason", cause: "Secret vault is missing", hasAdvice: true },
 ])("chooses the remedy by reason $causeReason, regardless of the text", ({ hasAdvice, ...status }) => {
   const message = describeMemberErrors([{ name: "shop-0", ...status } as unknown as MemberStatus], "retail");

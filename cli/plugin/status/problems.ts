@@ -102,7 +102,7 @@ const ACTION_BY_REASON: Readonly<Record<ClusterReason, string>> = {
   ProblemsFound: "apply the fixes in the report of kubectl porpoise preflight",
   Error: `check the address and credentials of the source server, then run: kubectl porpoise preflight ${CLUSTER}`,
   WrittenAfterCutover: "stop the clients of the former source, and copy their changes (docs/migration.md)",
-  StartupFailed: `correct the option, key or table that the error names; for the full error, run: ${SHOW_LOGS}`,
+  StartupFailed: `correct the option, key, table or volume that the error names; for the full error, run: ${SHOW_LOGS}`,
   OutOfMemory: "raise spec.resources.limits.memory",
   SuspectKey: "save the exact key, and rotate to a random one",
   PlainTablespaces: "encrypt or drop the listed tables",
