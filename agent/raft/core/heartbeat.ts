@@ -37,7 +37,8 @@ export function onHeartbeat(
   input: RaftStepInput,
 ): RaftStepResult {
   if (!isFromOwnCluster(state, heartbeat)) return withoutActions(state);
-  if (heartbeat.term < state.durable.term) return [state, [buildReply(state, heartbeat)]];
+  // I7: the sender may lead the current term too, and must not take this for a reply to one of its new rounds.
+  if (heartbeat.term < state.durable.term) return [state, [buildReply(state, { ...heartbeat, round: 0 })]];
   // I10: the sender may have been replaced. A wiped member that followed it would pass its tail on to any
   // receiver that still points to this instance from a later term.
   if (heartbeat.isSuspended === true && heartbeat.term > state.durable.term) return withoutActions(state);

@@ -160,6 +160,17 @@ describe("I7: the lease", () => {
     );
   });
 
+  test("is still extended after a released agent has echoed a higher round from an earlier term", () => {
+    const before = sampleLeaderState({ leaseUntil: SAMPLE_NOW_MS + 1 });
+    const [after] = applyEvent(before, sampleHeartbeatReply(MEMBER_B, { round: role(before).round + 40 }));
+    expect(after).toEqual(before);
+    const rounds = [{ round: role(before).round, sentAt: SAMPLE_NOW_MS }];
+    const sent = { ...after, role: { ...role(after), rounds } };
+    expect(role(applyEvent(sent, sampleHeartbeatReply(MEMBER_B))[0]).leaseUntil).toBeGreaterThan(
+      SAMPLE_NOW_MS + 1,
+    );
+  });
+
   test("plus the time for fencing is shorter than the minimum election timeout", () => {
     expect(SAMPLE_RAFT_TUNING.leaseMs + 100).toBeLessThan(SAMPLE_RAFT_TUNING.electionMinMs);
   });

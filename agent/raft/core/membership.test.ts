@@ -200,7 +200,7 @@ describe("adding a voter", () => {
       sampleHeartbeatReply(MEMBER_B),
     );
     const late = { ...RAFT_STEP_INPUT, now: SAMPLE_NOW_MS + 1_600 };
-    const fresh = { ...asLeader(holding), rounds: [{ round: 20, sentAt: SAMPLE_NOW_MS + 1_590 }] };
+    const fresh = { ...asLeader(holding), round: 20, rounds: [{ round: 20, sentAt: SAMPLE_NOW_MS + 1_590 }] };
     const [, actions] = [MEMBER_B, MEMBER_C, d].reduce<readonly [RaftState, readonly RaftAction[]]>(
       ([current, all], from) => {
         const [next, more] = step(current, sampleHeartbeatReply(from, { round: 20 }), late);

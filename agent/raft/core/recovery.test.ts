@@ -326,7 +326,7 @@ describe("a follower", () => {
 
   test("I8: only replies with its own term to a heartbeat from an older term", () => {
     const [after, actions] = receiveHeartbeat(sampleRaftState({ durable: { term: 9 } }));
-    expect(listSentMessages(actions)).toMatchObject([{ type: "heartbeatReply", term: 9 }]);
+    expect(listSentMessages(actions)).toMatchObject([{ type: "heartbeatReply", term: 9, round: 0 }]);
     expect(after.role.role === "follower" && after.role.leader).toBe(undefined);
   });
 
