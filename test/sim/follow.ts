@@ -56,6 +56,11 @@ function* connect(host: SimulatedActionHost, term: RaftTerm, verb: FollowAction)
   const { mysqld, replicationHost, bugs } = host;
   if (verb.repointTarget !== undefined && !bugs.has("turnsWithMore"))
     yield* waitForTargetToCatchUp(host, verb.repointTarget);
+  if (verb.repointTarget !== undefined) {
+    const source = replicationHost.findMysqld(host.getInstanceName(verb.repointTarget));
+    if (findErrantGtids(source?.received.text() ?? "", { ...verb, term }) !== "")
+      throw new SimulatedActionError("the switchover target has errant transactions");
+  }
   if (!bugs.has("repointsAtRest")) mysqld.isApplierRunning = true;
   mysqld.changeSource();
   mysqld.isApplierRunning = true;

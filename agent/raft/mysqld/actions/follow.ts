@@ -121,7 +121,7 @@ const restartReplication: MysqldActionHandler<"follow"> = async (context, action
   const ahead =
     action.repointTarget === undefined
       ? undefined
-      : await waitForTargetToCatchUp(context, action.repointTarget, received);
+      : await checkSwitchoverTarget(context, { ...action, repointTarget: action.repointTarget }, received);
   if (!(await startReplication(context, action, channel)))
     return { type: "receiverLost", term, purged: true };
   // The source first scans its log up to this member's position, and then sends what arrived in the meantime.
@@ -164,19 +164,24 @@ async function startReplication(
 
 /**
  * A member that repoints to the switchover target acknowledges for it before the usual divergence check can
- * run, so it must never be ahead of the target (I9). Returns the target's executed set.
- * @throws Error if the target does not catch up in time
+ * run, so it must never be ahead of the target (I9). It would also copy any errant transaction that the
+ * target's agent has not noticed yet. Returns the target's executed set.
+ * @throws Error if the target does not catch up in time, or has errant transactions
  */
-async function waitForTargetToCatchUp(
+async function checkSwitchoverTarget(
   context: MysqldActionContext,
-  target: string,
+  action: FollowAction & { readonly repointTarget: string },
   received: GtidText,
 ): Promise<GtidText> {
   const waiting = buildWaitForGtidsQuery(received, TARGET_CATCH_UP_TIMEOUT_S);
-  const { executed } = await queryPeerGtids(context.server.options, target, waiting);
+  const { executed } = await queryPeerGtids(context.server.options, action.repointTarget, waiting);
   context.throwIfSuperseded();
   if (!containsGtidText(executed, received))
     throw new Error("the switchover target has not yet applied all of this member's transactions");
+  const extra = findErrantGtids(executed, { ...action, term: context.term });
+  if ((await subtractRemoteClusterGtids(context, extra, action.leader)) !== "")
+    throw new Error("the switchover target has transactions that the primary does not have");
+  context.throwIfSuperseded();
   return executed;
 }
 
