@@ -118,6 +118,11 @@ function cutPower(sim: ClusterSimulation, member: SimulatedMember, ms: number): 
     });
 }
 
+function crashLater(sim: ClusterSimulation, member: SimulatedMember | undefined, delayMs: number): void {
+  sim.lastCrashAt = Math.max(sim.lastCrashAt, sim.clock.now + delayMs);
+  sim.clock.runAfter(delayMs, () => member?.killMysqld("SIGKILL"));
+}
+
 /** Returns faults within `spanMs`, sorted by time. They often come in bursts. */
 export function generateSimulatedFaults(
   random: SeededRandom,
@@ -258,7 +263,7 @@ export function injectSimulatedFault(
       return member.flush();
     case "flushAllAndCrash":
       for (const one of members) one.flush();
-      return clock.runAfter(durationMs / 4 - 50, () => leader?.killMysqld("SIGKILL"));
+      return crashLater(sim, leader, durationMs / 4 - 50);
     case "stopApplier":
       member.mysqld.applierFailsUntil = clock.now + 4 * durationMs;
       return;
@@ -266,7 +271,7 @@ export function injectSimulatedFault(
       return member.startBacklog(4 * durationMs);
     case "backlogAndCrash": // Every member but the target lags, and then the primary's mysqld dies.
       for (const name of others) sim.member(name).startBacklog(4 * durationMs);
-      return clock.runAfter(durationMs / 2, () => leader?.killMysqld("SIGKILL"));
+      return crashLater(sim, leader, durationMs / 2);
     case "clockJump":
       sim.clocksJumped = true;
       return member.agent?.shiftClock(durationMs);

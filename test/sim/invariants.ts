@@ -57,6 +57,7 @@ export class InvariantChecker {
   /** The highest term for which each member disclosed its GTID set, by granting or requesting a vote. */
   private readonly disclosedTerms = new Map<string, number>();
   private readonly configByMember = new Map<string, RaftConfiguration>();
+  private readonly versionByMemberAndTerm = new Map<string, number>();
   private readonly excludedReplicas = new Set<string>();
   /** By source and removed member: the length of the source's binary log when the member was excluded. */
   private readonly exclusionPositions = new Map<string, number>();
@@ -100,7 +101,10 @@ export class InvariantChecker {
       return; // The configurations of different clusters are not comparable.
     }
     const [old, config] = [before.config, after.config];
-    if (config !== undefined) this.configByMember.set(after.memberId, config);
+    if (config !== undefined) {
+      this.configByMember.set(after.memberId, config);
+      this.versionByMemberAndTerm.set(`${after.memberId} ${config.term}`, config.version);
+    }
     if (old !== undefined && (config === undefined || isOlder(config, old)))
       this.fail("I12", `${after.memberId} reverted to an older configuration`);
   }
@@ -208,6 +212,9 @@ export class InvariantChecker {
   /** A member that stored the configuration and then lost its volume counts, because it never votes again. */
   private hasStored(id: string, { term, version }: RaftConfiguration): boolean {
     const stored = this.configByMember.get(id);
+    // A leader whose clock stood still cannot know that its voters have since stored a successor's configuration.
+    if (this.truth.clocksJumped() && (this.versionByMemberAndTerm.get(`${id} ${term}`) ?? -1) >= version)
+      return true;
     return stored !== undefined && stored.term === term && stored.version >= version;
   }
 

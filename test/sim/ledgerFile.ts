@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describeCurrentCommit, PUBLISHED_RESULTS_DIRECTORY } from "../kit/command/result";
+import { LAST_BASIC_SEED } from "./schedule";
 import type { SimulationRunResult } from "./workerPool";
 import {
   EMPTY_SIMULATION_LEDGER,
@@ -12,7 +13,7 @@ import {
 
 const LEDGER = join(PUBLISHED_RESULTS_DIRECTORY, "simulation.json");
 
-/** Passes the first unused seed to `run`. Recorded runs must not overlap. */
+/** Passes the first unused seed with a harder schedule to `run`. Recorded runs must not overlap. */
 export async function runAndRecordSimulation(
   run: (from: number) => Promise<SimulationRunResult>,
 ): Promise<SimulationRunResult> {
@@ -22,7 +23,7 @@ export async function runAndRecordSimulation(
   const begun = {
     at: new Date().toISOString(),
     commit: describeCurrentCommit(),
-    from: findNextUnusedSeed(ledger),
+    from: Math.max(LAST_BASIC_SEED + 1, findNextUnusedSeed(ledger)),
   };
   const outcome = await run(begun.from);
   const after = appendSimulationRun(ledger, begun, outcome);

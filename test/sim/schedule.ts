@@ -16,11 +16,11 @@ import { ClusterSimulation, type ClusterSimulationOptions } from "./simulation";
 const FIRST_PRIMARY_MS = 20_000;
 const SPAN_MS = 4_500;
 /**
- * Seeds up to this one are recorded in docs/figures/simulation.json and must keep their schedules. Higher
+ * Seeds up to this one must keep their schedules, because regression tests name some of them. Higher
  * seeds also lose semi-sync and data directories, have long backlogs and short stalls, may have a second round
  * of faults, and check every lease after every step.
  */
-export const LAST_RECORDED_SEED = 413_750;
+export const LAST_BASIC_SEED = 413_750;
 /** protocol.md promises about a second. Exceeding this limit indicates a hang. */
 const SETTLE_TIMEOUT_MS = 25_000;
 
@@ -65,7 +65,7 @@ export function runFaultSchedule(seed: number, options: Options = {}): FaultSche
   const random = new SeededRandom(seed ^ 0x5eed);
   const shape = options.shape ?? drawShape(random);
   const sim = new ClusterSimulation({ ...options, seed, shape });
-  const includesNewKinds = seed > LAST_RECORDED_SEED;
+  const includesNewKinds = seed > LAST_BASIC_SEED;
   sim.checksLeasesEachStep = includesNewKinds;
   // In every fourth schedule, some pods still run the supervisor of an earlier release.
   for (const [index, member] of sim.members.entries())
@@ -138,6 +138,7 @@ function runRound(sim: ClusterSimulation, faults: readonly SimulatedFault[]): nu
   for (const fault of faults) sim.clock.runAt(start + fault.startMs, () => injectSimulatedFault(sim, fault));
   sim.runTo(start + SPAN_MS + 600);
   healSimulatedFaults(sim);
+  if (sim.lastCrashAt >= sim.clock.now) sim.runTo(sim.lastCrashAt + 1);
   return settleSimulation(sim);
 }
 

@@ -6,7 +6,7 @@
 import { expect, test } from "vitest";
 import ledger from "../../docs/figures/simulation.json";
 import {
-  LAST_RECORDED_SEED,
+  LAST_BASIC_SEED,
   runFaultSchedule,
   shrinkFailingSchedule,
   traceFaultSchedule,
@@ -14,7 +14,7 @@ import {
 } from "./schedule";
 
 const BASIC_SCHEDULES = 100;
-/** Seeds above the recorded range have harder schedules, which only manual runs of `make test-sim` reach. */
+/** Seeds above the basic range have harder schedules, which only manual runs of `make test-sim` reach. */
 const HARDER_SCHEDULES = 150;
 
 function explain(verdict: FaultScheduleResult): string {
@@ -48,8 +48,8 @@ test.each([43_057, 47_236])("I12: a replaced leader that is suspended removes no
   expect(runFaultSchedule(seed).failure).toBeUndefined();
 });
 
-test("the invariants and liveness hold over the harder schedules above the recorded seeds", () => {
-  expect(expectSchedulesToPass(LAST_RECORDED_SEED + 1, HARDER_SCHEDULES).terms).toBeGreaterThan(
+test("the invariants and liveness hold over the harder schedules above the basic seeds", () => {
+  expect(expectSchedulesToPass(LAST_BASIC_SEED + 1, HARDER_SCHEDULES).terms).toBeGreaterThan(
     HARDER_SCHEDULES * 2,
   );
 });
@@ -73,10 +73,15 @@ test("shrinks a failing schedule to the faults needed to reproduce it", () => {
   expect(traceFaultSchedule(shrunk, broken)).toContain("FAULT");
 });
 
+/** These schedules found bugs in the agent or in the simulation. */
+const REGRESSION_SEEDS = [
+  115_926, 125_228, 172_595, 233_230, 247_361, 253_947, 269_960, 276_450, 285_285, 337_171, 362_236, 434_598,
+  436_293, 441_591, 442_306,
+];
+
 test("every seed that failed in a recorded run now passes", () => {
-  const seeds = ledger.runs.flatMap(({ failures }) => failures.map(({ seed }) => seed));
-  expect(seeds.length).toBeGreaterThan(0);
-  for (const seed of seeds) {
+  const recorded = ledger.runs.flatMap(({ failures }) => failures.map(({ seed }) => seed));
+  for (const seed of [...REGRESSION_SEEDS, ...recorded]) {
     const verdict = runFaultSchedule(seed);
     if (verdict.failure !== undefined) expect.fail(explain(verdict));
   }

@@ -71,6 +71,8 @@ export class ClusterSimulation implements SimulatedReplicationHost {
   /** The primary's EndpointSlice. `version` is its resourceVersion. */
   endpointSlice = { member: "", term: 0, version: 0, clusterId: "" };
   apiDownUntil = 0;
+  /** The time of the last delayed crash, which may come after the other faults have been healed. */
+  lastCrashAt = 0;
   readonly events: { readonly member: string; readonly at: number; readonly event: raft.RaftAnnouncement }[] =
     [];
   ticks = 0;
