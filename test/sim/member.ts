@@ -209,6 +209,7 @@ export class SimulatedMember {
       if (isStillRunning && (this.agent === undefined || this.stalledUntil > sim.clock.now))
         return sim.clock.runAfter(50, poll);
       for (const tx of mysqld.volume.binlog.slice(guaranteedCount)) {
+        if (tx.kind === "flush") continue; // It stays harmless on the replica that logged it.
         tx.kind = "foreign";
         sim.nonDurableTransactions.push(tx);
       }
