@@ -34,16 +34,7 @@ test.each([
   expect(selectMultiPrimaryLeader(listed, C)).toBe(leader);
 });
 
-test("a member keeps its AUTO_INCREMENT offset while another is replaced or removed", () => {
-  for (const members of [
-    ["my-shop-0", "my-shop-1", "my-shop-2"],
-    ["my-shop-1", "my-shop-2"],
-    ["my-shop-0", "my-shop-2", "my-shop-10"],
-  ])
-    expect(computeAutoIncrementOffset("my-shop-2.a", { members })).toBe(3);
-});
-
-test("AUTO_INCREMENT offsets follow the members' positions if their ordinals would collide", () => {
+test("AUTO_INCREMENT offsets follow the members' positions, not their ordinals", () => {
   const members = ["shop-0", "shop-9", "shop-18"];
   expect(members.map((name) => computeAutoIncrementOffset(`${name}.a`, { members }))).toEqual([1, 2, 3]);
 });

@@ -30,15 +30,9 @@ export const MAX_GROUP_SIZE = 9;
 
 /**
  * Returns which of every nine AUTO_INCREMENT values the member uses, starting at 1, so that inserts never
- * collide. A new offset disconnects the member's clients, so it follows the ordinal, which does not change when
- * another member leaves. The position is used only if two ordinals would share an offset.
+ * collide.
  */
-export function computeAutoIncrementOffset(
+export const computeAutoIncrementOffset = (
   self: MemberId,
   { members }: Pick<DesiredGroupState, "members">,
-): number {
-  const name = getInstanceName(self);
-  const getSlot = (instance: string): number => Number(instance.split("-").at(-1)) % MAX_GROUP_SIZE;
-  const areDistinct = new Set(members.map(getSlot)).size === members.length;
-  return 1 + (areDistinct ? getSlot(name) : Math.max(0, members.indexOf(name)));
-}
+): number => Math.max(0, members.indexOf(getInstanceName(self))) + 1;
