@@ -277,6 +277,7 @@ export function injectSimulatedFault(
       return member.agent?.shiftClock(durationMs);
     case "clockStandsStill": // Like a paused virtual machine that is unaware of the pause afterwards.
       sim.clocksJumped = true;
+      sim.checker.membersWithStoppedClock.add(member.name);
       member.stalledUntil = member.mysqld.stoppedUntil = clock.now + durationMs;
       return member.agent?.shiftClock(-durationMs);
     case "fullDisk":

@@ -57,6 +57,7 @@ export class InvariantChecker {
   /** The highest term for which each member disclosed its GTID set, by granting or requesting a vote. */
   private readonly disclosedTerms = new Map<string, number>();
   private readonly configByMember = new Map<string, RaftConfiguration>();
+  readonly membersWithStoppedClock = new Set<string>();
   private readonly versionByMemberAndTerm = new Map<string, number>();
   private readonly excludedReplicas = new Set<string>();
   /** By source and removed member: the length of the source's binary log when the member was excluded. */
@@ -198,7 +199,11 @@ export class InvariantChecker {
     const gone = old.voters.filter((id) => !config.voters.includes(id));
     if (added.length + gone.length > 1)
       this.fail("I12", `${member} changes more than one voter: ${old.voters} -> ${config.voters}`);
-    const has = old.voters.filter((id) => this.hasStored(id, old));
+    // A leader whose clock stood still cannot know that its voters have since stored a successor's configuration.
+    const isUnaware = this.membersWithStoppedClock.has(member);
+    const has = old.voters.filter(
+      (id) => this.hasStored(id, old) || (isUnaware && this.hasEverStored(id, old)),
+    );
     if (old.term !== after.term || has.length < computeElectionQuorum(old.voters.length))
       this.fail(
         "I12",
@@ -212,10 +217,11 @@ export class InvariantChecker {
   /** A member that stored the configuration and then lost its volume counts, because it never votes again. */
   private hasStored(id: string, { term, version }: RaftConfiguration): boolean {
     const stored = this.configByMember.get(id);
-    // A leader whose clock stood still cannot know that its voters have since stored a successor's configuration.
-    if (this.truth.clocksJumped() && (this.versionByMemberAndTerm.get(`${id} ${term}`) ?? -1) >= version)
-      return true;
     return stored !== undefined && stored.term === term && stored.version >= version;
+  }
+
+  private hasEverStored(id: string, { term, version }: RaftConfiguration): boolean {
+    return (this.versionByMemberAndTerm.get(`${id} ${term}`) ?? -1) >= version;
   }
 
   /**
