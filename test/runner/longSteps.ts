@@ -29,6 +29,7 @@ const SKIP_REASONS: readonly (readonly [RegExp, string])[] = [
   [/objectStores.* > .*wrong credentials/, "this emulator does not check credentials"],
   [/migration\/(onlineMigration|parallelCopy|sourceActivity)\./, "it applies only to other kinds of source"],
   [/externalAcknowledgers.* > performance_schema=OFF/, "it needs the Performance Schema"],
+  [/transactionSearch.* > counts vectors/, "this MySQL series has no VECTOR type"],
   [/drills\.test\./, "it passed before the run was resumed"],
   [/firstSteps\/sandbox\./, "this machine cannot run the sandbox"],
 ];
