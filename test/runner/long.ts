@@ -1,8 +1,8 @@
 /** `make test-long`: runs every test that CI does not, and keeps one result per file in out/long. */
-import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
 import { reportScriptFailure } from "../../scripts/lib/fail";
+import { describeCurrentCommit, PUBLISHED_RESULTS_DIRECTORY } from "../kit/command/result";
 import { listLongTestSteps, selectSteps } from "./longSteps";
 import { runResumableSteps } from "./resume";
 import { killChildrenOnInterrupt } from "./run";
@@ -10,9 +10,10 @@ import { LONG_TEST_PREPARATION } from "./stages";
 import { formatTestSummary, formatTestTotals } from "./summary";
 
 async function main(): Promise<void> {
-  const { ONLY = "", SHARD = "", RESUME, MINUTES } = process.env;
+  const { ONLY = "", SHARD = "", RESUME, MINUTES, LEDGER } = process.env;
   // Several of the commands under test read variables with the same names.
-  for (const name of ["ONLY", "RESUME", "MINUTES", "MAKEFLAGS"]) Reflect.deleteProperty(process.env, name);
+  for (const name of ["ONLY", "RESUME", "MINUTES", "LEDGER", "MAKEFLAGS"])
+    Reflect.deleteProperty(process.env, name);
   Reflect.deleteProperty(process.env, "QUICK_TESTS");
   const steps = selectSteps(listLongTestSteps(), ONLY, SHARD);
   const deadline = Date.now() + Number(MINUTES || Infinity) * 60_000;
@@ -22,8 +23,9 @@ async function main(): Promise<void> {
     if ((await run(timeoutMinutes)).failed > 0) throw new Error(`the preparation step "${name}" failed`);
   const { results, notRun } = await runResumableSteps(steps, {
     directory: join(CHECKOUT_ROOT, "out", "long"),
-    commit: execFileSync("git", ["describe", "--always", "--dirty"], { encoding: "utf8" }).trim(),
+    commit: describeCurrentCommit(),
     resume: RESUME === "1",
+    ledger: LEDGER ? join(PUBLISHED_RESULTS_DIRECTORY, "long-tests.csv") : undefined,
     isOutOfTime: () => Date.now() > deadline,
     print: console.log,
   });

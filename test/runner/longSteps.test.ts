@@ -2,6 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { readStepLedger } from "./ledger";
 import { explainSkippedTests, listLongTestSteps, selectSteps } from "./longSteps";
 import { runResumableSteps } from "./resume";
 
@@ -62,4 +63,24 @@ test("a resumed run repeats only the steps that failed or did not run, and a new
   expect(resets).toEqual(listNames(steps));
 
   expect(await run("new", false, () => true)).toEqual({ results: [], notRun: listNames(steps) });
+});
+
+test("a run on another machine continues after the passes in the ledger, and a failure removes a pass", async () => {
+  const root = mkdtempSync(join(tmpdir(), "long-"));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const ledger = join(root, "ledger.csv");
+  const run = async (commit, resume, failing) => {
+    const steps = ["make b MEMBERS=3,5", "a.ts"].map((name) => ({
+      name,
+      timeoutMinutes: 1,
+      run: async () => ({ passed: 2, failed: Number(name === failing) }),
+    }));
+    const options = { commit, resume, ledger, isOutOfTime: () => false, print: () => undefined };
+    await runResumableSteps(steps, { ...options, directory: join(root, commit) });
+    return readStepLedger(ledger).map((result) => `${result.commit} ${result.name}`);
+  };
+
+  expect(await run("first", true, "a.ts")).toEqual(["first make b MEMBERS=3,5"]);
+  expect(await run("second", true)).toEqual(["second a.ts", "first make b MEMBERS=3,5"]);
+  expect(await run("third", false, "a.ts")).toEqual(["third make b MEMBERS=3,5"]);
 });

@@ -1,19 +1,17 @@
 /** Stores the result and the output of each step of the long tests, so that an interrupted run can continue. */
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { readStepLedger, recordInStepLedger, type RecordedStepResult } from "./ledger";
 import type { TestStep } from "./steps";
-import { formatTestTotals, type TestStepResult } from "./summary";
-
-export interface RecordedStepResult extends TestStepResult {
-  /** The commit that was tested. A resumed run can combine the results of several. */
-  readonly commit: string;
-}
+import { formatTestTotals } from "./summary";
 
 export interface ResumableRunOptions {
   readonly directory: string;
   readonly commit: string;
   /** Keeps the steps that have passed instead of running them again. */
   readonly resume: boolean;
+  /** The file in which to publish the results. A resumed run also keeps the passes that it lists. */
+  readonly ledger?: string;
   /** No further step starts once this returns true. */
   readonly isOutOfTime: () => boolean;
   readonly print: (line: string) => void;
@@ -22,14 +20,15 @@ export interface ResumableRunOptions {
 /** Runs the steps in order. Returns the results, including earlier ones, and the steps that have none. */
 export async function runResumableSteps(
   steps: readonly TestStep[],
-  { directory, commit, resume, isOutOfTime, print }: ResumableRunOptions,
+  { directory, commit, resume, ledger, isOutOfTime, print }: ResumableRunOptions,
 ): Promise<{ readonly results: readonly RecordedStepResult[]; readonly notRun: readonly string[] }> {
   const getPath = ({ name }: TestStep, extension: string): string =>
     join(directory, `${name.replace(/[^\w./]+/g, "-")}.${extension}`);
+  const published = ledger && resume ? readStepLedger(ledger) : [];
   const readResult = (step: TestStep): RecordedStepResult | undefined =>
     existsSync(getPath(step, "json"))
       ? (JSON.parse(readFileSync(getPath(step, "json"), "utf8")) as RecordedStepResult)
-      : undefined;
+      : published.find(({ name }) => name === step.name);
   for (const step of resume ? [] : steps) {
     rmSync(getPath(step, "json"), { force: true });
     step.reset?.();
@@ -46,6 +45,7 @@ export async function runResumableSteps(
     const result: RecordedStepResult = { ...outcome, name: step.name, minutes, commit };
     writeFileSync(getPath(step, "partial"), JSON.stringify(result, undefined, 2));
     renameSync(getPath(step, "partial"), getPath(step, "json"));
+    if (ledger) recordInStepLedger(ledger, result);
     print(`  ${formatTestTotals([result])}${result.failed > 0 ? `; see ${getPath(step, "log")}` : ""}`);
   }
   return {
