@@ -69,7 +69,7 @@ export async function recoverDroppedTable(): Promise<void> {
     await waitForPhase(/AwaitingConclusion/);
     if ((await readRows()) !== rows) throw new Error(`the recovered table ${table} has other rows`);
     await kubectl(["patch", ...RESTORE, "--type=merge", "-p", '{"spec":{"conclude":"accept"}}']);
-    await waitForPhase(/Succeeded/);
+    await waitForPhase(/Accepted/);
   } finally {
     await deleteRestore();
   }
