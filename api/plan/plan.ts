@@ -33,7 +33,7 @@ type Spec = DefaultedMySQLClusterSpec;
  */
 export const SWITCHOVER_DOWNTIME_MS = 100;
 
-/** The rounded p50 of the "group, switchover" row in docs/figures/topologies-failover.json. */
+/** An estimate. `make bench-topologies` measures this as "group, switchover". */
 const GROUP_SWITCHOVER_DOWNTIME_MS = 300;
 
 export const getUsualSwitchoverMs = ({ topology }: Partial<Pick<Spec, "topology">>): number =>
