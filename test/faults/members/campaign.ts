@@ -49,18 +49,6 @@ export const formatClusterShape = ({ members, witness }: FaultClusterShape): str
 /** Clusters are replaced because GTID sets grow with every new server UUID, and logs grow over time. */
 const MAX_INCIDENTS_PER_CLUSTER = 60;
 
-/**
- * N and SEED of the runs in docs/figures/faults.csv that had no incidents from stalls.ts. Their commands
- * still give the same faults.
- */
-const RUNS_PUBLISHED_WITHOUT_STALLS: ReadonlySet<string> = new Set([
-  ...[1, 2, 3, 4, 5, 6, 7, 8].map((seed) => `N=400 SEED=${seed}`),
-  ...[26, 27, 28, 29, 31, 32, 33, 34].map((seed) => `N=100 SEED=${seed}`),
-  "N=110 SEED=9",
-  "N=28 SEED=10",
-  "N=800 SEED=20261220",
-]);
-
 /** Sixty incidents then include every kind of stall, with and without a second fault. */
 const DEFAULT_STALLS_EVERY = 3;
 
@@ -81,8 +69,7 @@ export function readFaultCampaign(env: Variables): FaultCampaign {
   const loads = env["LOAD"] ? [parseChoice("LOAD", env["LOAD"], BACKGROUND_LOADS)] : undefined;
   const isGroup = usesGroupReplication(env["TOPOLOGY"]);
   // Group Replication has no lease, and rejects the table without a key that makes replicas lag.
-  const omitsStalls = isGroup || RUNS_PUBLISHED_WITHOUT_STALLS.has(`N=${incidentCount} SEED=${seed}`);
-  const stallsEvery = readInteger(env, "STALLS_EVERY", omitsStalls ? 0 : DEFAULT_STALLS_EVERY);
+  const stallsEvery = readInteger(env, "STALLS_EVERY", isGroup ? 0 : DEFAULT_STALLS_EVERY);
   const drawn = divideAmongClusters({ seed, incidentCount, shapes, onlyFault, loads, stallsEvery });
   const adaptToGroup = (run: ClusterFaultRun): ClusterFaultRun => ({
     ...run,

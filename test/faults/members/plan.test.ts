@@ -71,15 +71,11 @@ test("stalls leave the other incidents of a seed unchanged", () => {
 
 test("the commands in the published ledger still give the faults that it records", () => {
   const ledger = parseFaultLedger(readFileSync(join(PUBLISHED_RESULTS_DIRECTORY, "faults.csv"), "utf8"));
-  // The first two runs used other rules for second faults, and no run had an external acknowledger.
-  const runs = new Set(ledger.map(({ run }) => run).filter((run) => !/^N=400 SEED=[12] /.test(run)));
-  for (const run of runs) {
+  expect(ledger.length).toBeGreaterThan(0);
+  for (const run of new Set(ledger.map((entry) => entry.run))) {
     const plans = listIncidents(Object.fromEntries(run.split(" ").map((word) => word.split("="))));
     const names = plans.map((plan) => describeIncidentFaults({ plan }));
-    const changed = ledger.filter(
-      (entry) =>
-        entry.run === run && ![entry.name, "external-acknowledger@leader"].includes(names[entry.n - 1] ?? ""),
-    );
+    const changed = ledger.filter((entry) => entry.run === run && entry.name !== names[entry.n - 1]);
     expect(changed).toEqual([]);
   }
 });
