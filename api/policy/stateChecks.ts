@@ -58,7 +58,8 @@ export const checkCondition =
     return findingUnless(condition ? condition.status === "True" : isOptional, {
       field: `status.conditions[${type}]`,
       problem: `the condition is ${condition?.status ?? "not reported"}`,
-      remedy: `${condition?.message ?? ""} See kubectl porpoise status ${cluster.metadata.name}.`.trim(),
+      remedy:
+        `${condition?.message ?? ""} See kubectl porpoise status ${cluster.metadata.name} -n ${cluster.metadata.namespace}.`.trim(),
     });
   };
 
@@ -162,7 +163,7 @@ export function checkRecentBackup(state: ObservedPolicyState): PolicyFinding[] {
   return findingUnless(isWithinDays(status?.backup?.last, MAX_BACKUP_AGE_DAYS, state.nowMs), {
     field: "status.backup.last",
     problem: `no backup has succeeded in the last ${MAX_BACKUP_AGE_DAYS} days`,
-    remedy: `Run kubectl porpoise backup ${metadata.name}, and schedule backups at least weekly.`,
+    remedy: `Run kubectl porpoise backup ${metadata.name} -n ${metadata.namespace}, and schedule backups at least weekly.`,
   });
 }
 

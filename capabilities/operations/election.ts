@@ -31,7 +31,7 @@ export const electionProcedure: OperationProcedure<object, SetAutoFailover> = {
     const { writer } = members;
     if (writer) {
       const to = operation.spec.failover?.to ?? writer.name;
-      const hint = `To make ${to} the primary, run: kubectl porpoise switchover ${cluster.metadata.name} --to=${to}`;
+      const hint = `To make ${to} the primary, run: kubectl porpoise switchover ${cluster.metadata.name} -n ${cluster.metadata.namespace} --to=${to}`;
       const loss =
         cluster.spec.topology === "async"
           ? "commits that it had not received are lost, because replication is asynchronous"

@@ -125,7 +125,7 @@ test("with quorum, failover enables failover.auto for the election and then rest
   harness.electPrimary("shop-2", 2);
   await harness.reconcile();
   expect(harness.status("help").result).toBe(
-    "shop-2 is the primary in term 2; no acknowledged commits were lost. To make shop-1 the primary, run: kubectl porpoise switchover shop --to=shop-1",
+    "shop-2 is the primary in term 2; no acknowledged commits were lost. To make shop-1 the primary, run: kubectl porpoise switchover shop -n retail --to=shop-1",
   );
   expect(harness.cluster().spec.failover?.auto).toBe(false);
   expect(harness.agents.requests).toEqual([]);

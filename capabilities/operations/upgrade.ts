@@ -360,7 +360,8 @@ function adviseRebuild(situation: OperationSituation): string {
   const names = sortInRestartOrder(listRestartedInstances(situation)).map(({ name }) => name);
   if (!isMajor(situation) || names.length === 0) return "";
   const hasDonor = names.length < listDataInstances(situation).length;
-  const remedy = hasDonor ? `run: kubectl porpoise rebuild ${names.join(" ")}` : "restore a backup.";
+  const command = `kubectl porpoise rebuild ${names.join(" ")} -n ${situation.cluster.metadata.namespace}`;
+  const remedy = hasDonor ? `run: ${command}` : "restore a backup.";
   return ` The data on ${names.join(", ")} may already be converted. If mysqld does not start, ${remedy}`;
 }
 

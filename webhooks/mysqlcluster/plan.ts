@@ -48,7 +48,7 @@ export function describeClusterChange({
     "";
   const engine = (spec: Spec): string =>
     resolveComponentImage("engine", spec, { engine: resolveImageSource(spec) });
-  const { name } = next.metadata;
+  const { name, namespace } = next.metadata;
   const after = applyClusterDefaults(next.spec);
   if (previous === undefined) return facts.isDryRun === true ? describeCreation(name, after, engine) : [];
   const specs = { before: applyClusterDefaults(previous.spec), after };
@@ -67,7 +67,7 @@ export function describeClusterChange({
     ...describeEndingApprovals({ next, previous, facts }),
     ...describeProxyChange(name, specs),
     ...describeVolumeExpansions(steps),
-    ...describeExtraVolumeChanges(specs),
+    ...describeExtraVolumeChanges(specs, namespace),
     ...steps.flatMap((step) => warnPostponed(step, "stopped", name)),
     ...describeMembershipChanges(steps, { ...specs, status }),
     ...steps.flatMap((step) => (step.action === "resize" ? describeInPlaceResize(step, specs) : [])),

@@ -73,7 +73,7 @@ describe("plan for extra volumes", () => {
 
   test("warns that a removed volume is kept", () => {
     expect(planned([LOGS], [])[0]).toBe(
-      "advice: volume logs is unmounted, but its PVCs are kept. Remove them with kubectl delete pvc logs-<instance>-0.",
+      "advice: volume logs is unmounted, but its PVCs are kept. To remove them: kubectl delete pvc -n retail logs-<instance>-0",
     );
   });
 });

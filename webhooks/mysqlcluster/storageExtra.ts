@@ -92,7 +92,10 @@ function rejectDuplicates(
 }
 
 /** Describes added and removed volumes. Other lines of the plan cover mounts and expansion. */
-export function describeExtraVolumeChanges({ before, after }: SpecChange): ValidationProblem[] {
+export function describeExtraVolumeChanges(
+  { before, after }: SpecChange,
+  namespace: string,
+): ValidationProblem[] {
   const [oldValue, newValue] = [before, after].map((spec) =>
     listExtraVolumes(applyClusterDefaults(spec).storage),
   );
@@ -111,7 +114,7 @@ export function describeExtraVolumeChanges({ before, after }: SpecChange): Valid
     ...subtractVolumes(oldValue, newValue).map(({ name }) =>
       createAdvice(
         PATH,
-        `volume ${name} is unmounted, but its PVCs are kept. Remove them with kubectl delete pvc ${name}-<instance>-0.`,
+        `volume ${name} is unmounted, but its PVCs are kept. To remove them: kubectl delete pvc -n ${namespace} ${name}-<instance>-0`,
       ),
     ),
   ];

@@ -50,7 +50,7 @@ export function buildArchiveConditions({
       ? "No binary logs have been archived yet"
       : `No binary logs have been archived since ${formatRfc3339(new Date(reached))}`;
   return [
-    falseCondition("Recoverable", "ArchiveBehind", `${since}. ${explainLag(archive, cluster.metadata.name)}`),
+    falseCondition("Recoverable", "ArchiveBehind", `${since}. ${explainLag(archive, cluster.metadata)}`),
   ];
 }
 
@@ -92,14 +92,14 @@ function describeOpenGap(gap: ArchiveGap): string {
 
 function explainLag(
   { state, problem, pausedFor, isWithoutPod }: ObservedArchiver,
-  clusterName: string,
+  { name, namespace }: ClusterStatusContext["cluster"]["metadata"],
 ): string {
   if (pausedFor !== undefined)
     return `The archiver is paused because ${pausedFor} needs the store's volume on another node. It will resume automatically.`;
   const reason = problem ?? state?.problem;
   if (reason !== undefined)
     return `Cause: ${ensureFullStop(reason)} Archiving resumes automatically once this is fixed.`;
-  const deployment = `deployment/${resourceNames.archive(clusterName)}`;
-  if (isWithoutPod) return `Kubernetes has not created the archiver pod. See kubectl describe ${deployment}.`;
-  return `The archiver has reported no error. See kubectl logs ${deployment}.`;
+  const target = `deployment/${resourceNames.archive(name)} -n ${namespace}`;
+  if (isWithoutPod) return `Kubernetes has not created the archiver pod. See kubectl describe ${target}.`;
+  return `The archiver has reported no error. See kubectl logs ${target}.`;
 }

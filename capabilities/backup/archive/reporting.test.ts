@@ -161,7 +161,7 @@ describe("the Recoverable condition", () => {
     [
       "the pod is missing for an unknown reason",
       () => harness.kube.objects.delete(`Pod retail/${harness.pod()?.metadata.name ?? ""}`),
-      "Kubernetes has not created the archiver pod. See kubectl describe deployment/shop-archive.",
+      "Kubernetes has not created the archiver pod. See kubectl describe deployment/shop-archive -n retail.",
     ],
     [
       "the pod cannot be scheduled",
@@ -183,7 +183,7 @@ describe("the Recoverable condition", () => {
     [
       "the archiver reports nothing",
       () => harness.startPod(),
-      "The archiver has reported no error. See kubectl logs deployment/shop-archive.",
+      "The archiver has reported no error. See kubectl logs deployment/shop-archive -n retail.",
     ],
   ])("reports ArchiveBehind when %s", async (_, arrange, reason) => {
     arrange();

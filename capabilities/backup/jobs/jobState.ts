@@ -36,7 +36,7 @@ export function deriveJobState<Result extends object>(
 ): BackupJobState<Result> {
   const pod = findPodOwnedByJob(job, pods);
   if (!pod) return deriveStateWithoutPod(job, events);
-  const { name, deletionTimestamp } = pod.metadata;
+  const { name, namespace, deletionTimestamp } = pod.metadata;
   const { phase, containerStatuses = [] } = pod.status ?? {};
   const ended = containerStatuses.find((one) => one.name === "backup")?.state?.terminated;
   if (ended) return parseResult(ended);
@@ -46,7 +46,11 @@ export function deriveJobState<Result extends object>(
   if (phase === "Running") return buildRunningState(pod);
   const cause = describeJobBlocker(job, pod, events);
   if (cause !== undefined) return { kind: "waiting", pod: name, cause, isBlocked: true };
-  return { kind: "waiting", pod: name, cause: `pod ${name} to start (see kubectl describe pod ${name})` };
+  return {
+    kind: "waiting",
+    pod: name,
+    cause: `pod ${name} to start (see kubectl describe pod ${name} -n ${namespace})`,
+  };
 }
 
 function buildRunningState<Result>({ metadata: { name, annotations } }: Pod): BackupJobState<Result> {
@@ -88,7 +92,7 @@ function deriveStateWithoutPod<Result>(job: Job, events: readonly StoredKubeEven
   if (cause !== undefined) return { kind: "waiting", cause, isBlocked: true };
   return {
     kind: "waiting",
-    cause: `Kubernetes to create the Job's pod (see kubectl describe job ${metadata.name})`,
+    cause: `Kubernetes to create the Job's pod (see kubectl describe job ${metadata.name} -n ${metadata.namespace})`,
   };
 }
 

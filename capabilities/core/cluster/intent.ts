@@ -41,7 +41,7 @@ export function hasOutdatedIntent(
  * Only an administrator can decide whether to keep the ID or the data.
  */
 export function describeForeignVolumes(
-  clusterName: string,
+  { name: clusterName, namespace }: MySQLCluster["metadata"],
   ids: ClusterIds,
   members: readonly MemberStatus[],
 ): string | undefined {
@@ -55,7 +55,7 @@ export function describeForeignVolumes(
   if (first.closed === true && first.formerClusterIds?.includes(clusterId))
     return (
       `${first.name} stays closed, because it holds the data of a recovery or restore that was never committed. To keep the other members' data, delete volume ${resourceNames.dataVolume(first.name)} and its pod. ` +
-      `To replace their data with it, run: kubectl annotate mysql ${clusterName} --overwrite ${ANNOTATION.clusterId}=${first.clusterId} ${ANNOTATION.formerClusterIds}=${[...ids.formerClusterIds, clusterId].join(",")}`
+      `To replace their data with it, run: kubectl annotate mysql ${clusterName} -n ${namespace} --overwrite ${ANNOTATION.clusterId}=${first.clusterId} ${ANNOTATION.formerClusterIds}=${[...ids.formerClusterIds, clusterId].join(",")}`
     );
   const volumes = foreign
     .map((member) => `${resourceNames.dataVolume(member.name)} (cluster ID ${member.clusterId})`)

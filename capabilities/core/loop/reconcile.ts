@@ -137,7 +137,7 @@ async function reconcileAcceptedCluster(
   // During an in-place restore, one member already has the next cluster ID.
   const message = observed.inPlaceRestore?.isSwapping
     ? undefined
-    : describeForeignVolumes(cluster.metadata.name, ids, members);
+    : describeForeignVolumes(cluster.metadata, ids, members);
   const blocker = message === undefined ? {} : { blocker: { reason: "ForeignVolumes", message } as const };
   const before =
     identity.origin === "retained" ? { ...cluster, status: { phase: "Creating" as const } } : cluster;

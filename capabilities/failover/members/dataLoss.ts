@@ -35,13 +35,13 @@ export function isQuorumLostToEmptyVolumes({ quorum, missingVoters, all }: Clust
 export function buildDataLostConditions(facts: ClusterStatusContext): readonly ConditionFinding[] {
   if (!areAllVolumesEmpty(facts)) return [];
   const { metadata, spec } = facts.cluster;
-  const { name } = metadata;
+  const { name, namespace } = metadata;
   if (usesEphemeralStorage(spec)) {
     const again = `The cluster will not be reinitialised automatically: delete ${name} and recreate it`;
     const backup = "To start from a backup, remove spec.storage.emptyDir and set spec.bootstrap.restore";
     return [stalledCondition("DataLost", `All data was lost with the pods of ${name}. ${again}. ${backup}.`)];
   }
-  const volumes = `kubectl delete pvc -l ${LABEL.cluster}=${name}`;
+  const volumes = `kubectl delete pvc -n ${namespace} -l ${LABEL.cluster}=${name}`;
   const remedy = `To restore a backup, delete ${name} and its volumes (${volumes}), then recreate it with spec.bootstrap.restore.`;
   return [
     stalledCondition("DataLost", `All data has been lost: every volume of ${name} is empty. ${remedy}`),

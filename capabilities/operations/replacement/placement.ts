@@ -119,7 +119,7 @@ function decideNodeLoss(
   if (hosts.some(isNodeReady))
     return {
       reason: "NodeReady",
-      message: `${name} is unresponsive, but ${node === undefined ? "a node that can attach its volume" : `node ${node}`} is ready. Find the cause with: kubectl describe pod ${resourceNames.pod(name)}`,
+      message: `${name} is unresponsive, but ${node === undefined ? "a node that can attach its volume" : `node ${node}`} is ready. Find the cause with: kubectl describe pod ${resourceNames.pod(name)} -n ${context.cluster.metadata.namespace}`,
     };
   const isStranded = ({ affinity }: BoundClaim): boolean =>
     !nodes.some((one) => isNodeReady(one) && matchesNode(affinity, one));

@@ -23,13 +23,13 @@ export function buildDeletedVolumeConditions({
     deleted.length === 1
       ? `Volume ${volumeNames} was deleted while in use and will be lost when its pod stops.`
       : `Volumes ${volumeNames} were deleted while in use and will be lost when their pods stop.`;
-  const clusterName = cluster.metadata.name;
+  const { name: clusterName, namespace } = cluster.metadata;
   // Counts the voters in the spec, because the live count drops briefly during a replacement.
   const voters = members.all.filter(({ kind }) => kind !== "learner").length;
   const canRebuild = deleted.every(({ kind }) => kind === "learner") || countToleratedFailures(voters) > 0;
   const remedy = canRebuild
     ? "Each affected instance will be rebuilt in turn on a new volume. Do not stop the cluster or its pods until then."
-    : `Do not delete any pod or stop the cluster, because ${clusterName} would lose quorum. Add instances now, so that the data can be cloned to new volumes: kubectl scale mysql ${clusterName} --replicas=3`;
+    : `Do not delete any pod or stop the cluster, because ${clusterName} would lose quorum. Add instances now, so that the data can be cloned to new volumes: kubectl scale mysql ${clusterName} -n ${namespace} --replicas=3`;
   return [falseCondition("StorageHealthy", "Deleted", `${problem} ${remedy}`)];
 }
 

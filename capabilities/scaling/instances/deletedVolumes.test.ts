@@ -105,7 +105,7 @@ describe("deleted volumes in a cluster of three", () => {
 });
 
 describe("deleted volumes in a cluster that cannot lose a voter", () => {
-  const advice = "kubectl scale mysql shop --replicas=3";
+  const advice = "kubectl scale mysql shop -n retail --replicas=3";
 
   test.each<[string, MySQLClusterSpec]>([
     ["one instance", { instances: 1 }],

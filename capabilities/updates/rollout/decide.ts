@@ -26,6 +26,7 @@ import { joinInstanceNames } from "../../core/reconciler/statusFacts";
 import type { WaitLookup } from "../../core/status/findWait";
 
 export interface RolloutInput {
+  readonly namespace: string;
   readonly members: ClusterMembers;
   readonly strategy: "rolling" | "onDelete";
   /** Defaults to no delays. */
@@ -90,7 +91,7 @@ function decideNext(
       findRestartBlocker(one) === undefined,
   );
   if (stuck) return restart(stuck);
-  const health = assessHealth(candidates, members);
+  const health = assessHealth(candidates, input);
   const other = findWait?.("memberChange");
   const requested = other === undefined && findImmediateRestart(candidates, restarts, members);
   if (requested) return perform(requested);
@@ -158,7 +159,10 @@ function findStepDelay(
 }
 
 /** Finds the unready instances to wait for, or a `broken` instance whose pod may be replaced regardless. */
-function assessHealth(candidates: readonly ObservedInstance[], members: ClusterMembers): MemberHealth {
+function assessHealth(
+  candidates: readonly ObservedInstance[],
+  { members, namespace }: RolloutInput,
+): MemberHealth {
   const broken = candidates.find(isBroken);
   const problems = members.all.filter(shouldWaitForMember).flatMap((instance) => {
     if (instance === broken) return [];
@@ -173,7 +177,10 @@ function assessHealth(candidates: readonly ObservedInstance[], members: ClusterM
   if (broken && (unready.length === 0 || !members.leader || members.canTolerateLossOf(broken)))
     return { broken, unready };
   const waitsFor = problems
-    .map(({ instance, reason }) => `${instance.name} to become ready (${reason}${suggestRebuild(instance)})`)
+    .map(
+      ({ instance, reason }) =>
+        `${instance.name} to become ready (${reason}${suggestRebuild(instance, namespace)})`,
+    )
     .join(" and ");
   return unready.length > 0 ? { unready, waitsFor } : { unready };
 }
@@ -189,9 +196,9 @@ const describeSidecarProblem = ({ pod }: ObservedInstance): string | undefined =
   pod?.problem && formatPodProblem(pod.problem);
 
 /** Matches MySQL's own error for a data directory that a newer series has opened. */
-const suggestRebuild = ({ name, member }: ObservedInstance): string =>
+const suggestRebuild = ({ name, member }: ObservedInstance, namespace: string): string =>
   /server downgrade/.test(member?.cause ?? "")
-    ? `. To rebuild it, run: kubectl porpoise rebuild ${name}`
+    ? `. To rebuild it, run: kubectl porpoise rebuild ${name} -n ${namespace}`
     : "";
 
 /** Whether mysqld exits during startup. Such a pod is replaced, so that a spec change can fix it. */

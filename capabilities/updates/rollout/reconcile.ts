@@ -79,6 +79,7 @@ function readPacing({ cluster, now, observed }: ReconcileContext): RolloutPacing
 async function restartNext(context: ReconcileContext): Promise<StepResult | undefined> {
   const { cluster, members } = context;
   const step = decideRolloutStep({
+    namespace: cluster.metadata.namespace,
     members,
     strategy: cluster.spec.update.strategy,
     pacing: readPacing(context),

@@ -5,7 +5,7 @@ import { defineCommand } from "../framework/command";
 export const rebuildCommand = defineCommand({
   name: "rebuild",
   help: "Replace an instance's data with a clone or a backup",
-  args: [{ name: "INSTANCE" }],
+  args: [{ name: "INSTANCE", repeatable: true }],
   flags: {
     from: {
       type: "string",

@@ -45,6 +45,16 @@ test("the name of each error equals its class name", () => {
   expect(findMatches(shipped, /class (\w+) extends \w*Error\b[^}]*?this\.name = "(?!\1")/g)).toEqual([]);
 });
 
+// Without it, the command would act on a cluster of the same name in the reader's current namespace.
+test("each command that the controller or admission prints for an object names its namespace", () => {
+  const paths = shipped.filter((path) => /^(api|capabilities|webhooks)\//.test(path));
+  const commands = findMatches(paths, /kubectl [a-z][^`"\n.]*\$\{[^`\n]*/g);
+  // By convention, `target` holds a name and its namespace.
+  const isUnambiguous = / -n \$\{|\$\{target\}|kubectl \w+ (node|storageclass) /;
+  expect(commands).not.toEqual([]);
+  expect(commands.filter((command) => !isUnambiguous.test(command))).toEqual([]);
+});
+
 test("the source has no unfinished work, suppressed type errors or disabled tests", () => {
   const markers =
     /\b(TODO|FIXME|XXX|HACK)\b|@ts-(ignore|expect-error|nocheck)|\b(describe|test|it)\.(only|skip|todo)\b/g;

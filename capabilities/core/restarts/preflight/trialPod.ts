@@ -184,7 +184,7 @@ function getExit({ state }: V1ContainerStatus): { exitCode: number; message?: st
 
 function findTimeout({ metadata, spec }: Pod, now: Date): PreflightBlocker | undefined {
   const ageMs = now.getTime() - Date.parse(metadata.creationTimestamp ?? "");
-  const remedy = `See kubectl describe pod ${metadata.name}`;
+  const remedy = `See kubectl describe pod ${metadata.name} -n ${metadata.namespace}`;
   if (spec?.nodeName === undefined && ageMs > SCHEDULER_TIMEOUT_MS)
     return {
       field: "pod.schedulerName",

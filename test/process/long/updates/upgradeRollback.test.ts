@@ -45,11 +45,13 @@ describe.runIf(TESTED_MYSQL_SERIES === "8.0")("the upgrade operation from 8.0 to
     await primary.sql("PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY");
     harness.cancel("cancelled");
     const { result = "" } = await driver.finish("cancelled");
-    expect(result).toMatch(/^Cancelled\. Reverted spec\.version to 8\.0\..* rebuild shop-\d shop-\d$/);
+    expect(result).toMatch(
+      /^Cancelled\. Reverted spec\.version to 8\.0\..* rebuild shop-\d shop-\d -n retail$/,
+    );
     await driver.reconcileUntil("8.0 to refuse the converted data", () =>
       JSON.stringify(harness.cluster().status).includes("Downgrade is not supported"),
     );
-    const instances = result.split(" ").slice(-2).reverse();
+    const instances = result.split(" ").slice(-4, -2).reverse();
     harness.createOperation("rebuild", { type: "rebuild", rebuild: { instances } });
     expect(await driver.finish("rebuild")).toMatchObject({ phase: "Succeeded" });
     expect((await driver.cluster.events()).join("\n")).toContain(`${instances[1]} was cloned`);
