@@ -166,15 +166,13 @@ test.each([
 
 test("reports DataLost and advises restoring a backup when all volumes are emptied", () => {
   const fresh = { term: 0, ready: false, phase: "waits for the leader to take it into the cluster" };
-  const instances = ["shop-0", "shop-1", "shop-2"].map(
-    (name): ObservedInstance => ({
-      name,
-      kind: "voter",
-      group: "",
-      isInSpec: true,
-      member: buildSampleMemberStatus(name, fresh),
-    }),
-  );
+  const instances = ["shop-0", "shop-1", "shop-2"].map((name): ObservedInstance => ({
+    name,
+    kind: "voter",
+    group: "",
+    isInSpec: true,
+    member: buildSampleMemberStatus(name, fresh),
+  }));
   const stopped = { type: "Available", status: "False", reason: "Stopped", message: "" } as const;
   const before = { conditions: [{ ...stopped, lastTransitionTime: "2026-11-21T12:00:00Z" }] };
   const input = {
