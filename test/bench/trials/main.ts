@@ -52,6 +52,7 @@ import {
   computeSafetyTotals,
 } from "./report";
 import {
+  canCausePorpoiseElection,
   parseScenarioSelection,
   parseBaselineSelection,
   scheduleNextTrialRound,
@@ -223,15 +224,15 @@ async function runAndRecordTrial(
   const subject = fleet.clusters.get(pair.subject);
   if (!subject) throw new Error(`unknown benchmark cluster ${pair.subject}`);
   const startedAt = Date.now();
+  const previousTerm = lastLeaderships.get(subject.name)?.term;
+  if (canCausePorpoiseElection(pair)) lastLeaderships.delete("porpoise");
   try {
     const options = { scenario: pair.row, subject, clients: fleet.getClients(subject), random, commit };
     const { record, primaryBefore, primaryAfter } = await runFailoverTrial(options);
     // Elections between trials also count as unexpected. Group Replication has no term that would reveal
     // them.
     const between =
-      subject.name === "porpoise"
-        ? primaryBefore.term - (lastLeaderships.get(subject.name)?.term ?? primaryBefore.term)
-        : 0;
+      subject.name === "porpoise" ? primaryBefore.term - (previousTerm ?? primaryBefore.term) : 0;
     lastLeaderships.set(subject.name, primaryAfter);
     trialLog.add({ ...record, falseFailovers: record.falseFailovers + between });
     printTrial(trialLog, pair, record, trialCounts);
@@ -243,7 +244,6 @@ async function runAndRecordTrial(
       );
     return true;
   } catch (cause) {
-    lastLeaderships.delete(subject.name);
     const unexplained = cause instanceof UnexpectedElectionError ? 1 : 0;
     const none = { acknowledged: 0, lost: 0, divergent: 0, falseFailovers: unexplained };
     const at = new Date(startedAt).toISOString();

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import {
+  canCausePorpoiseElection,
   parseScenarioSelection,
   parseBaselineSelection,
   scheduleNextTrialRound,
@@ -67,4 +68,9 @@ test("parses ROWS and PEERS and rejects unknown values", () => {
   expect(() => parseScenarioSelection("sigkil")).toThrow("unknown scenario sigkil");
   expect(parseBaselineSelection("tuned")).toEqual(["porpoise", "tuned"]);
   expect(() => parseBaselineSelection("both")).toThrow("PEERS must be none");
+});
+
+test("among a baseline's faults, only the loss of a node explains an election in Porpoise's cluster", () => {
+  const rows = FAILOVER_SCENARIO_NAMES.filter((row) => canCausePorpoiseElection({ row, subject: "tuned" }));
+  expect(rows).toEqual(["node-lost", "lagging-node-lost"]);
 });

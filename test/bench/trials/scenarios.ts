@@ -57,6 +57,10 @@ export const FAILOVER_SCENARIO_NAMES = Object.keys(FAILOVER_SCENARIOS) as Failov
 export const hasBacklog = (name: string): boolean =>
   (FAILOVER_SCENARIOS as Readonly<Record<string, FailoverScenario>>)[name]?.hasBacklog === true;
 
+/** The clusters share the nodes, so the loss of a baseline's node also disconnects one of Porpoise's members. */
+export const canCausePorpoiseElection = ({ row, subject }: ScheduledTrial): boolean =>
+  subject === "porpoise" || FAILOVER_SCENARIOS[row].fault === "node-lost";
+
 /** The row for the former primary's rejoin time, which is measured during the trials of another scenario. */
 export const REJOIN_TIME_ROW = { row: "ex-primary-back", of: "mysqld-sigkill-8-writers" } as const;
 
