@@ -71,6 +71,12 @@ describe("failover charts", () => {
     await expect(renderPhaseChart("phases", stacks)).toMatchFileSnapshot(golden("bars.svg"));
   });
 
+  test("the phase chart omits the scenarios that replace a pod", () => {
+    const rows = ["switchover", "pod-deleted", "node-drained", "rolling-restart"] as const;
+    const chart = renderFailoverChart(rows.map((row) => buildTrial({ row })));
+    expect(rows.filter((row) => chart.includes(row))).toEqual(["switchover"]);
+  });
+
   test("bar segments are the mean phase durations", () => {
     const pieces = computeMeanPhaseDurations([{ detection: 100, commit: 20 }, { detection: 200 }]);
     expect(pieces.filter(([, ms]) => ms > 0)).toEqual([

@@ -6,6 +6,8 @@ import {
   REJOIN_TIME_ROW,
   formatFailoverRowName,
   hasBacklog,
+  POD_TERMINATING_FAULTS,
+  FAILOVER_SCENARIOS,
   TRIAL_CLUSTER_NAMES,
   FAILOVER_SCENARIO_NAMES,
   type TrialClusterName,
@@ -81,9 +83,17 @@ export function computeSafetyTotals(trials: readonly FailoverTrialRecord[]): Fai
   };
 }
 
-/** Returns the SVG chart of Porpoise's failover phases. A backlog would dwarf the other bars. */
+/**
+ * A backlog would dwarf the other bars. When a pod is replaced, the longest pause often lies outside the
+ * switchover, and cannot be split into its phases.
+ */
+const CHARTED_SCENARIOS = FAILOVER_SCENARIO_NAMES.filter(
+  (name) => !hasBacklog(name) && !POD_TERMINATING_FAULTS.includes(FAILOVER_SCENARIOS[name].fault),
+);
+
+/** Returns the SVG chart of Porpoise's failover phases. */
 export function renderFailoverChart(trials: readonly FailoverTrialRecord[]): string {
-  const stacks = FAILOVER_SCENARIO_NAMES.filter((name) => !hasBacklog(name)).map((name) => ({
+  const stacks = CHARTED_SCENARIOS.map((name) => ({
     scenario: name,
     durationsByTrial: selectSuccessfulTrials(trials, name, "porpoise").flatMap(
       ({ phasesMs }) => phasesMs ?? [],
