@@ -204,12 +204,16 @@ export class LoopbackCluster {
    */
   async putIntent(change: Partial<ClusterIntent>, to = this.instances): Promise<void> {
     this.intent = { ...this.intent, ...change, generation: this.intent.generation + 1 };
-    const intent = { ...this.intent, onlineConfig: { ...this.dynamicOptions, ...this.intent.onlineConfig } };
-    for (const instance of to) {
-      const put = async (): Promise<boolean> =>
-        (await instance.requestAgent("PUT", "/v1/intent", intent)).status === 200;
-      await waitUntil(`${instance.name} to accept the intent`, put, this.options.intentLimitMs);
-    }
+    const { intent } = this;
+    for (const instance of to) await this.sendIntent(instance, intent);
+  }
+
+  /** Adds the dynamic options of my.cnf, because an agent resets those that the intent omits. */
+  async sendIntent(instance: LoopbackInstance, intent = this.intent): Promise<void> {
+    const body = { ...intent, onlineConfig: { ...this.dynamicOptions, ...intent.onlineConfig } };
+    const put = async (): Promise<boolean> =>
+      (await instance.requestAgent("PUT", "/v1/intent", body)).status === 200;
+    await waitUntil(`${instance.name} to accept the intent`, put, this.options.intentLimitMs);
   }
 
   /**

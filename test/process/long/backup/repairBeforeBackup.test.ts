@@ -38,10 +38,7 @@ test("a voter's clone interrupts a backup, which waits and then succeeds", async
   );
 
   await lost.wipe();
-  await waitUntil(
-    "the intent",
-    async () => (await lost.requestAgent("PUT", "/v1/intent", cluster.intent)).status === 200,
-  );
+  await cluster.sendIntent(lost);
   await waitUntil("the repair's progress", async () =>
     /\d+% copied, about/.test((await lost.status()).phase),
   );

@@ -242,10 +242,7 @@ testInNamespace(
       await member.sql("PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY");
     }
     await joiner.wipe();
-    await waitUntil(
-      "the intent",
-      async () => (await joiner.requestAgent("PUT", "/v1/intent", cluster.intent)).status === 200,
-    );
+    await cluster.sendIntent(joiner);
     await waitUntil("the member", async () => (await joiner.status()).ready, 120_000);
     const [clone] = await joiner.sql("SELECT source FROM performance_schema.clone_status");
     expect(clone?.["source"]).toContain(primary.host);

@@ -64,10 +64,7 @@ testInNamespace(
       await member.sql("PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY");
     }
     await primary.wipe();
-    await waitUntil(
-      "the intent",
-      async () => (await primary.requestAgent("PUT", "/v1/intent", cluster.intent)).status === 200,
-    );
+    await cluster.sendIntent(primary);
     await waitUntil("the clone's progress", async () => /\d+% copied/.test((await primary.status()).phase));
     await waitUntil("the member", async () => (await primary.status()).ready, 120_000);
     expect((await primary.status()).clone).toBeUndefined();

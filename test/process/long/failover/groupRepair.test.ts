@@ -53,21 +53,15 @@ async function stopAppliers(primary: LoopbackInstance, others: readonly Loopback
   }
 }
 
-const sendIntent = ({ intent }: Pick<LoopbackCluster, "intent">, member: LoopbackInstance): Promise<void> =>
-  waitUntil(
-    "the intent",
-    async () => (await member.requestAgent("PUT", "/v1/intent", intent)).status === 200,
-  );
-
 async function wipe(cluster: LoopbackCluster, member: LoopbackInstance): Promise<void> {
   await member.wipe();
-  await sendIntent(cluster, member);
+  await cluster.sendIntent(member);
 }
 
 async function restart(cluster: LoopbackCluster, member: LoopbackInstance): Promise<void> {
   await member.kill();
   await member.start();
-  await sendIntent(cluster, member);
+  await cluster.sendIntent(member);
 }
 
 testInNamespace("members whose appliers stopped are cloned while the only primary serves", async () => {
@@ -164,7 +158,7 @@ testInNamespace("a member that is being replaced stays out, and its successor ca
 
   // The node returns, and its agent has missed the new intent.
   await first.start();
-  await sendIntent({ intent }, first);
+  await cluster.sendIntent(first, intent);
   await expectPhase(first, second.name);
   expect(await primary.status()).toMatchObject({ quorum: { voters: 2 } });
 

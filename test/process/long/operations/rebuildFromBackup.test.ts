@@ -71,10 +71,7 @@ async function rebuildFromBackup(): Promise<void> {
   const config = prepareRestoreJobConfig(cluster, { store: store(), path, data, joins: true });
   expect(await startBackupJobProcess(cluster.directory, "restore", config).exit).toMatchObject({ code: 0 });
   await member.start();
-  await waitUntil(`${member.name} takes the intent`, async () => {
-    const response = await member.requestAgent("PUT", "/v1/intent", cluster.intent).catch(() => undefined);
-    return response?.status === 200;
-  });
+  await cluster.sendIntent(member);
 }
 
 test("a member rebuilt from a backup catches up without a clone, with a new identity and current accounts", async () => {
