@@ -23,7 +23,7 @@ async function main(): Promise<void> {
     if ((await run(timeoutMinutes)).failed > 0) throw new Error(`the preparation step "${name}" failed`);
   const { results, notRun } = await runResumableSteps(steps, {
     directory: join(CHECKOUT_ROOT, "out", "long"),
-    commit: describeCurrentCommit(),
+    describeCommit: describeCurrentCommit,
     resume: RESUME === "1",
     ledger: LEDGER ? join(PUBLISHED_RESULTS_DIRECTORY, "long-tests.csv") : undefined,
     isOutOfTime: () => Date.now() > deadline,

@@ -49,7 +49,13 @@ test("a resumed run repeats only the steps that failed or did not run, and a new
     },
   }));
   const run = (commit, resume, isOutOfTime) =>
-    runResumableSteps(steps, { directory, commit, resume, isOutOfTime, print: () => undefined });
+    runResumableSteps(steps, {
+      directory,
+      describeCommit: () => `${commit}${started.length}`,
+      resume,
+      isOutOfTime,
+      print: () => undefined,
+    });
 
   expect(await run("old", false, () => started.length === 2)).toMatchObject({
     results: [{ failed: 0 }, { failed: 1 }],
@@ -59,7 +65,7 @@ test("a resumed run repeats only the steps that failed or did not run, and a new
 
   const { results } = await run("new", true, () => false);
   expect(started.slice(2)).toEqual(["make b N=1", "c"]);
-  expect(results.map(({ commit, failed }) => `${commit} ${failed}`)).toEqual(["old 0", "new 0", "new 0"]);
+  expect(results.map(({ commit, failed }) => `${commit} ${failed}`)).toEqual(["old0 0", "new2 0", "new3 0"]);
   expect(resets).toEqual(listNames(steps));
 
   expect(await run("new", false, () => true)).toEqual({ results: [], notRun: listNames(steps) });
@@ -75,7 +81,13 @@ test("a run on another machine continues after the passes in the ledger, and a f
       timeoutMinutes: 1,
       run: async () => ({ passed: 2, failed: Number(name === failing) }),
     }));
-    const options = { commit, resume, ledger, isOutOfTime: () => false, print: () => undefined };
+    const options = {
+      describeCommit: () => commit,
+      resume,
+      ledger,
+      isOutOfTime: () => false,
+      print: () => undefined,
+    };
     await runResumableSteps(steps, { ...options, directory: join(root, commit) });
     return readStepLedger(ledger).map((result) => `${result.commit} ${result.name}`);
   };

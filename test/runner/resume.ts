@@ -7,7 +7,8 @@ import { formatTestTotals } from "./summary";
 
 export interface ResumableRunOptions {
   readonly directory: string;
-  readonly commit: string;
+  /** Called before each step, because a fix may be committed during a run. */
+  readonly describeCommit: () => string;
   /** Keeps the steps that have passed instead of running them again. */
   readonly resume: boolean;
   /** The file in which to publish the results. A resumed run also keeps the passes that it lists. */
@@ -20,7 +21,7 @@ export interface ResumableRunOptions {
 /** Runs the steps in order. Returns the results, including earlier ones, and the steps that have none. */
 export async function runResumableSteps(
   steps: readonly TestStep[],
-  { directory, commit, resume, ledger, isOutOfTime, print }: ResumableRunOptions,
+  { directory, describeCommit, resume, ledger, isOutOfTime, print }: ResumableRunOptions,
 ): Promise<{ readonly results: readonly RecordedStepResult[]; readonly notRun: readonly string[] }> {
   const getPath = ({ name }: TestStep, extension: string): string =>
     join(directory, `${name.replace(/[^\w./]+/g, "-")}.${extension}`);
@@ -37,6 +38,7 @@ export async function runResumableSteps(
     if (readResult(step)?.failed === 0 || isOutOfTime()) continue;
     print(`[${index + 1}/${steps.length}] ${step.name}`);
     mkdirSync(dirname(getPath(step, "json")), { recursive: true });
+    const commit = describeCommit();
     const from = Date.now();
     const outcome = await step.run(step.timeoutMinutes, (output) =>
       writeFileSync(getPath(step, "log"), output),
