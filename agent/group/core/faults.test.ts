@@ -5,6 +5,7 @@ import { load } from "js-yaml";
 import { expect, test } from "vitest";
 import { decideBootstrapVote, buildBootstrapVote } from "./bootstrapVote";
 import { decideGroupAction, hasGroupDissolved } from "./decide";
+import { computeLastGroup } from "./lastGroup";
 import type {
   GroupPeerReport,
   ReceivedGroupReport,
@@ -203,4 +204,27 @@ test("a multi-primary group routes clients to one writer by default", () => {
 
 test("a member from before a restore is not described as removed", () => {
   expect(getReason(next(out(A, 9), [], { members: [] }))).toContain("has to clone the new data");
+});
+
+test("the last group omits a member whose volume was replaced, unless its agent is still reporting", () => {
+  const successor = asReceived(
+    { from: "shop-1.new", term: 0, standing: "out", has: "" },
+    { changedAt: NOW - 500 },
+  );
+  const listMembers = (receivedAt: number) =>
+    computeLastGroup(
+      ALL,
+      { term: 3, viewNumber: 8, listedMembers: [A] },
+      {
+        peerReports: [
+          asReceived(out(B, 9), { receivedAt }),
+          asReceived(out(C, 9), { receivedAt }),
+          successor,
+        ],
+        desired: DESIRED_STATE,
+        now: NOW,
+      },
+    ).members;
+  expect(listMembers(NOW - 1_000)).toEqual([A, "shop-1.new", C]);
+  expect(listMembers(NOW - 300)).toEqual([A, B, "shop-1.new", C]);
 });

@@ -1,6 +1,6 @@
 /** Computes the record of its group that a member persists. */
 import { getInstanceName } from "../../../api/kinds/names";
-import { filterRecentReports } from "./reports";
+import { filterRecentReports, omitReplacedMembers } from "./reports";
 import type { ReceivedGroupReport, LastKnownGroup, MemberId, GroupTerm, DesiredGroupState } from "./types";
 
 export interface ObservedGroup {
@@ -29,7 +29,7 @@ export function computeLastGroup(
   },
 ): LastKnownGroup {
   const listed = observed.listedMembers.filter((id) => id !== undefined);
-  const joining = filterRecentReports(peerReports, now)
+  const joining = filterRecentReports(omitReplacedMembers(peerReports), now)
     .filter(({ standing, from }) => standing === "out" && desired.members.includes(getInstanceName(from)))
     .map(({ from }) => from);
   const unknown = listed.length < observed.listedMembers.length ? (before?.members ?? []) : [];

@@ -27,6 +27,18 @@ export const filterRecentReports = <T extends ReceivedGroupReport>(
   now: number,
 ): readonly T[] => others.filter(({ receivedAt }) => now - receivedAt <= MAX_GROUP_REPORT_AGE_MS);
 
+/**
+ * An instance gets a new member ID with a new volume. This omits the last report of the previous member, unless
+ * its agent is still running and has reported since.
+ */
+export const omitReplacedMembers = <T extends ReceivedGroupReport>(reports: readonly T[]): readonly T[] =>
+  reports.filter(
+    ({ from, receivedAt }) =>
+      !reports.some(
+        (other) => getInstanceName(other.from) === getInstanceName(from) && other.changedAt > receivedAt,
+      ),
+  );
+
 export const isNewerGroup = (
   a: Pick<LastKnownGroup, "term" | "view">,
   b: Pick<LastKnownGroup, "term" | "view"> | undefined,

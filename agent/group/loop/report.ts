@@ -3,7 +3,12 @@ import { getInstanceName } from "../../../api/kinds/names";
 import type { PeerStatus } from "../../../api/wire/memberStatus";
 import { isDiskFaultConfirmed } from "../core/diskFault";
 import { omitHarmlessGtids } from "../core/localTransactions";
-import { containsAllGtids, formatMissingGtids, filterRecentReports } from "../core/reports";
+import {
+  containsAllGtids,
+  formatMissingGtids,
+  filterRecentReports,
+  omitReplacedMembers,
+} from "../core/reports";
 import type { DesiredGroupCluster } from "./stateStore";
 import type { TopologyStatusReport } from "../../topology/member";
 import {
@@ -40,7 +45,9 @@ export function buildGroupStatusReport({
     group: buildGroupSummary(state, others),
     waitsFor: isLeader && desired ? describeMissingMembers(state, desired, others) : undefined,
     peers: isLeader
-      ? state.peerReports.filter(isDesired).map((other) => buildPeerStatus(other, now))
+      ? omitReplacedMembers(state.peerReports)
+          .filter(isDesired)
+          .map((other) => buildPeerStatus(other, now))
       : undefined,
     phase: describeDiskFault(state, now) + describeGroupPhase(state, isReadOnly),
     cause: state.startError,

@@ -573,7 +573,7 @@ test("a secondary accepts no writes in multi-primary mode until MySQL has made i
   await waitUntil("the late secondary to accept writes", () => isMultiPrimary(late), LIMIT_MS);
 });
 
-test("a replaced group member can become the primary", async () => {
+test("a replaced group member is reported once, and can become the primary", async () => {
   const [first, second, lost] = await startHealthyGroup();
   lost.hasAgentExited = true;
   lost.crash();
@@ -583,6 +583,8 @@ test("a replaced group member can become the primary", async () => {
   await startAgent(successor);
   await waitUntil("the new member to join", isHealthy([first, second, successor]), LIMIT_MS);
   await waitUntil("the old member's report to expire", () => first.topology.readers().length === 2, LIMIT_MS);
+  const { peers = [] } = first.topology.report();
+  expect(peers.map(({ memberId }) => memberId).sort()).toEqual(["shop-1.00000001", "shop-2.00000002"]);
   await waitUntil("a target", () => "to" in first.topology.selectSwitchoverTarget(successor.name), LIMIT_MS);
   first.topology.startSwitchover({ to: successor.name, reason: "a test" });
   await waitUntil("the switchover", () => successor.topology.canCommit(), LIMIT_MS);
