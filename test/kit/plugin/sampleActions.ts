@@ -10,7 +10,7 @@ export const PLUGIN_ACTION_COMMAND_LINES: readonly (readonly string[])[] = [
   ["restart", "shop", "--force"],
   ["restart", "shop-1", "shop-2"],
   ["rebuild", "shop-2"],
-  ["rebuild", "shop-2", "shop-1"],
+  ["rebuild", "shop-2", "shop-0"],
   ["rebuild", "shop-2", "--from=backup", "--accept-loss", "--timeout=12h"],
   ["reconfigure", "shop", "max_connections=900", "sql_mode=ANSI,TRADITIONAL"],
   ["upgrade", "shop", "9.7", "--check"],
