@@ -2,6 +2,7 @@
 import { join } from "node:path";
 import { CHECKOUT_ROOT } from "../../scripts/lib/directories";
 import { reportScriptFailure } from "../../scripts/lib/fail";
+import { FAILURE_DIAGNOSTICS_DIR } from "../kit/cluster/e2eRun";
 import { describeCurrentCommit, PUBLISHED_RESULTS_DIRECTORY } from "../kit/command/result";
 import { listLongTestSteps, selectSteps } from "./longSteps";
 import { runResumableSteps } from "./resume";
@@ -26,6 +27,7 @@ async function main(): Promise<void> {
     describeCommit: describeCurrentCommit,
     resume: RESUME === "1",
     ledger: LEDGER ? join(PUBLISHED_RESULTS_DIRECTORY, "long-tests.csv") : undefined,
+    diagnostics: FAILURE_DIAGNOSTICS_DIR,
     isOutOfTime: () => Date.now() > deadline,
     print: console.log,
   });

@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -69,6 +69,28 @@ test("a resumed run repeats only the steps that failed or did not run, and a new
   expect(resets).toEqual(listNames(steps));
 
   expect(await run("new", false, () => true)).toEqual({ results: [], notRun: listNames(steps) });
+});
+
+test("the diagnostics of a failed step survive the next step", async () => {
+  const directory = mkdtempSync(join(tmpdir(), "long-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const diagnostics = join(directory, "failure");
+  const steps = ["a.ts", "b.ts"].map((name) => ({
+    name,
+    timeoutMinutes: 1,
+    async run() {
+      rmSync(diagnostics, { recursive: true, force: true });
+      mkdirSync(diagnostics);
+      writeFileSync(join(diagnostics, "error.txt"), name);
+      return { passed: 0, failed: 1 };
+    },
+  }));
+  const options = { describeCommit: () => "abc", isOutOfTime: () => false, print: () => undefined };
+  for (const resume of [false, true]) {
+    await runResumableSteps(steps, { ...options, directory, diagnostics, resume });
+    for (const { name } of steps)
+      expect(readFileSync(join(directory, `${name}.diagnostics`, "error.txt"), "utf8")).toBe(name);
+  }
 });
 
 test("a run on another machine continues after the passes in the ledger, and a failure removes a pass", async () => {

@@ -13,6 +13,8 @@ export interface ResumableRunOptions {
   readonly resume: boolean;
   /** The file in which to publish the results. A resumed run also keeps the passes that it lists. */
   readonly ledger?: string;
+  /** Where a failing step leaves its diagnostics. They are moved beside its log, because the next step deletes them. */
+  readonly diagnostics?: string;
   /** No further step starts once this returns true. */
   readonly isOutOfTime: () => boolean;
   readonly print: (line: string) => void;
@@ -21,7 +23,7 @@ export interface ResumableRunOptions {
 /** Runs the steps in order. Returns the results, including earlier ones, and the steps that have none. */
 export async function runResumableSteps(
   steps: readonly TestStep[],
-  { directory, describeCommit, resume, ledger, isOutOfTime, print }: ResumableRunOptions,
+  { directory, describeCommit, resume, ledger, diagnostics, isOutOfTime, print }: ResumableRunOptions,
 ): Promise<{ readonly results: readonly RecordedStepResult[]; readonly notRun: readonly string[] }> {
   const getPath = ({ name }: TestStep, extension: string): string =>
     join(directory, `${name.replace(/[^\w./]+/g, "-")}.${extension}`);
@@ -44,6 +46,10 @@ export async function runResumableSteps(
       writeFileSync(getPath(step, "log"), output),
     );
     const minutes = (Date.now() - from) / 60_000;
+    if (outcome.failed > 0 && diagnostics && existsSync(diagnostics)) {
+      rmSync(getPath(step, "diagnostics"), { recursive: true, force: true });
+      renameSync(diagnostics, getPath(step, "diagnostics"));
+    }
     const result: RecordedStepResult = { ...outcome, name: step.name, minutes, commit };
     writeFileSync(getPath(step, "partial"), JSON.stringify(result, undefined, 2));
     renameSync(getPath(step, "partial"), getPath(step, "json"));
