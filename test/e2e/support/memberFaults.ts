@@ -5,7 +5,7 @@ import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { fillVolume, killPodProcess, partitionPod, resolvePodPathOnHost } from "../../../sandbox/faults";
 import { connectWithCredentials, readApplicationCredentials } from "../../kit/clients/access";
 import { WRITE_LOAD_TABLE } from "../../kit/clients/member";
-import { readClusterCondition } from "../../kit/cluster/read";
+import { readCluster, readClusterCondition } from "../../kit/cluster/read";
 import { buildVictimScanSql, buildVictimTableSql, damagePage } from "../../kit/faults/corruptPage";
 import { waitUntil } from "../../kit/waits";
 import type { MemberState } from "../../models/cluster/repairs/incidents";
@@ -56,6 +56,12 @@ async function corrupt(instance: string): Promise<void> {
     "to restart",
     (member) => isMarked(member) && member.pid?.mysqld !== pid?.mysqld && member.leader,
   );
+  // Admission reads the cluster's status, and refuses to fence a second member until this one counts again.
+  await waitUntil(`the status to show that ${instance} votes and acknowledges`, async () => {
+    const { assessment } =
+      (await readCluster(WARD))?.status?.members?.find(({ name }) => name === instance) ?? {};
+    return assessment?.state === "Corrupt" && assessment.canVote && assessment.canAcknowledge;
+  });
 }
 
 /** Each function returns once the fault has taken effect. The first four need a writable primary. */
