@@ -20,6 +20,12 @@ export interface ResumableRunOptions {
   readonly print: (line: string) => void;
 }
 
+function moveIfPresent(source: string | undefined, destination: string): void {
+  if (source === undefined || !existsSync(source)) return;
+  rmSync(destination, { recursive: true, force: true });
+  renameSync(source, destination);
+}
+
 /** Runs the steps in order. Returns the results, including earlier ones, and the steps that have none. */
 export async function runResumableSteps(
   steps: readonly TestStep[],
@@ -46,10 +52,7 @@ export async function runResumableSteps(
       writeFileSync(getPath(step, "log"), output),
     );
     const minutes = (Date.now() - from) / 60_000;
-    if (outcome.failed > 0 && diagnostics && existsSync(diagnostics)) {
-      rmSync(getPath(step, "diagnostics"), { recursive: true, force: true });
-      renameSync(diagnostics, getPath(step, "diagnostics"));
-    }
+    if (outcome.failed > 0) moveIfPresent(diagnostics, getPath(step, "diagnostics"));
     const result: RecordedStepResult = { ...outcome, name: step.name, minutes, commit };
     writeFileSync(getPath(step, "partial"), JSON.stringify(result, undefined, 2));
     renameSync(getPath(step, "partial"), getPath(step, "json"));
