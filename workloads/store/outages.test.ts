@@ -58,6 +58,21 @@ test.each([
   expect(await result).toBe(outcome);
 });
 
+test("a Job waits only once for one outage, and again for the next", async () => {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
+  const requests = createRunner();
+  const measureWaitMinutes = async () => {
+    const start = performance.now();
+    const failure = expect(requests.send(() => Promise.reject(createError(503)))).rejects.toThrow("failed");
+    await Promise.all([failure, vi.runAllTimersAsync()]);
+    return Math.round((performance.now() - start) / 60_000);
+  };
+  await requests.send(async () => undefined);
+  expect([await measureWaitMinutes(), await measureWaitMinutes()]).toEqual([6, 0]);
+  await requests.send(async () => undefined);
+  expect(await measureWaitMinutes()).toBe(6);
+});
+
 /** Promises the rest of "0123456789", but ends the connection after `bytes` of it. */
 function respondPartly({ headers }: FakeStoreRequest, bytes: number): FakeStoreResponse {
   const rest = "0123456789".slice(Number(/\d+/.exec(headers["range"] ?? headers["x-ms-range"] ?? "0")));

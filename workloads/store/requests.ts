@@ -9,7 +9,7 @@ export interface StoreRequestLimits {
   readonly retryTimeoutMs: number;
   /**
    * Replaces `retryTimeoutMs` once a request has succeeded. Rejected credentials are then retried too, because
-   * their renewal may not have reached the pod yet.
+   * their renewal may not have reached the pod yet. Later requests do not wait again for the same outage.
    */
   readonly outageTimeoutMs?: number;
   /** The number of parts uploaded concurrently, if the store accepts them in any order. Defaults to 1. */
@@ -80,17 +80,21 @@ export class StoreRequestRunner {
       try {
         const result = await attempt(number);
         session.hasSucceeded = true;
+        session.hasOutageTimedOut = false;
         return result;
       } catch (error) {
         const category = this.classifyError(error);
         // Stores report expired credentials under many codes, so a changed Secret is tried after any failure.
         if (category !== "no object") await session.rereadCredentials();
         if (session.credentials !== credentials) continue;
+        if (!retried.includes(category)) throw error;
         const pauseMs = computeBackoffMs(RETRY_BACKOFF, number - 1);
         // Always retries once, because a single dead connection with a large payload can use up the whole
         // time.
-        const isOver = number > 1 && performance.now() + pauseMs > end;
-        if (isOver || !retried.includes(category)) throw error;
+        if (number > 1 && (session.hasOutageTimedOut || performance.now() + pauseMs > end)) {
+          session.hasOutageTimedOut = outageMs !== undefined;
+          throw error;
+        }
         limits.onWait?.(category);
         await new Promise((resolve) => setTimeout(resolve, pauseMs));
       }

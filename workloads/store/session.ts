@@ -5,6 +5,8 @@ import { readStoreCredentials, type StoreCredentials } from "./credentials";
 export class StoreSession {
   /** Whether a request has succeeded, which shows that the store is configured correctly. */
   hasSucceeded = false;
+  /** Whether the store has failed for the whole outage timeout, and no request has succeeded since. */
+  hasOutageTimedOut = false;
   private previous: StoreCredentials | undefined;
 
   /**
