@@ -61,9 +61,10 @@ test.each([
 test("a Job waits only once for one outage, and again for the next", async () => {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
   const requests = createRunner();
-  const measureWaitMinutes = async () => {
+  const failWrite = () => requests.send(() => Promise.reject(createError(503)));
+  const measureWaitMinutes = async (request = failWrite) => {
     const start = performance.now();
-    const failure = expect(requests.send(() => Promise.reject(createError(503)))).rejects.toThrow("failed");
+    const failure = expect(request()).rejects.toThrow("failed");
     await Promise.all([failure, vi.runAllTimersAsync()]);
     return Math.round((performance.now() - start) / 60_000);
   };
@@ -71,6 +72,10 @@ test("a Job waits only once for one outage, and again for the next", async () =>
   expect([await measureWaitMinutes(), await measureWaitMinutes()]).toEqual([6, 0]);
   await requests.send(async () => undefined);
   expect(await measureWaitMinutes()).toBe(6);
+  // On a volume, putIfAbsent repeats a sequence of requests, of which only the write may fail.
+  await requests.send(async () => undefined);
+  const createFile = () => requests.retry(() => requests.send(async () => undefined).then(failWrite));
+  expect(await measureWaitMinutes(createFile)).toBe(6);
 });
 
 /** Promises the rest of "0123456789", but ends the connection after `bytes` of it. */

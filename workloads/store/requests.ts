@@ -89,9 +89,9 @@ export class StoreRequestRunner {
         if (session.credentials !== credentials) continue;
         if (!retried.includes(category)) throw error;
         const pauseMs = computeBackoffMs(RETRY_BACKOFF, number - 1);
-        // Always retries once, because a single dead connection with a large payload can use up the whole
-        // time.
-        if (number > 1 && (session.hasOutageTimedOut || performance.now() + pauseMs > end)) {
+        // A first attempt is repeated even after the deadline, because a single dead connection with a large
+        // payload can use up the whole time.
+        if (session.hasOutageTimedOut || (number > 1 && performance.now() + pauseMs > end)) {
           session.hasOutageTimedOut = outageMs !== undefined;
           throw error;
         }

@@ -8,7 +8,7 @@ import { verifyManifestSignature } from "../catalog/encryption";
 import { joinObjectKey } from "../catalog/layout";
 import { CorruptBackupPartError, verifyBackupParts, readBackupParts } from "../backups/parts";
 import { createZstdDecompressor } from "../../../utils/zstd";
-import type { BackupObjectStore } from "../../store/store";
+import { StoreError, type BackupObjectStore } from "../../store/store";
 import type { ArchiveHistory } from "./history";
 import { scanBinlogSegment } from "../../binlog/transactions";
 
@@ -27,7 +27,7 @@ export interface StoredBinlogArchive extends ArchiveHistory {
   openSegment(segment: ArchiveSegment): Readable;
   /**
    * Explains a failed read. A corrupt segment usually fails to decompress before its digest is checked, so
-   * this checks the digest.
+   * this checks the digest, unless the store has failed.
    */
   explainReadError(segment: ArchiveSegment, error: unknown): Promise<Error>;
 }
@@ -78,7 +78,7 @@ export async function openBinlogArchive(
   };
   const explainReadError = async (segment: ArchiveSegment, error: unknown): Promise<Error> => {
     const checked =
-      error instanceof CorruptBackupPartError
+      error instanceof CorruptBackupPartError || error instanceof StoreError
         ? undefined
         : await verifyBackupParts([toBackupPart(segment)], get).catch(getErrorMessage);
     const text = `cannot read binary log segment ${segment.number}: ${checked ?? getErrorMessage(error)}`;
