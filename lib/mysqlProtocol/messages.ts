@@ -76,11 +76,11 @@ export const buildErrorPacket = (errno: number, reason: string): Buffer =>
   Buffer.concat([Buffer.of(RESPONSE.error), encodeUint16(errno), Buffer.from(`#HY000${reason}`, "utf8")]);
 
 /** An error holds the error number, `#`, a five-character SQLSTATE and the message. */
-export const parseErrorPacket = (payload: Buffer): { errno: number; sqlState: string; message: string } => ({
-  errno: payload.readUInt16LE(1),
-  sqlState: payload.toString("latin1", 4, 9),
-  message: payload.toString("utf8", 9),
-});
+export function parseErrorPacket(payload: Buffer): { errno: number; sqlState: string; message: string } {
+  const errno = payload.readUInt16LE(1);
+  const message = payload.toString("utf8", 9) || `MySQL error ${errno}`;
+  return { errno, sqlState: payload.toString("latin1", 4, 9), message };
+}
 
 /** Supports strings of up to 16 MB. */
 const encodeLengthPrefixed = (text: string): Buffer => {

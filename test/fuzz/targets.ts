@@ -45,7 +45,7 @@ import { decodeSqlFile } from "../../lib/sqlDump/sqlText";
 import { parseTimestampMicros } from "../../workloads/binlog/timestamp";
 import { readBinlogTransactions } from "../../workloads/binlog/transactions";
 import { DumpScanner } from "../../workloads/binlogGateway/scanner";
-import { formatKeyring, parseKeyring, ensureServerKeys } from "../../lib/keyring/keys";
+import { formatKeyring, parseKeyring, ensureServerKeys, type Keyring } from "../../lib/keyring/keys";
 import { parseSealedKeyring } from "../../lib/keyring/sealed";
 import type { RandomNumberSource } from "../kit/random";
 import {
@@ -186,7 +186,7 @@ async function checkPackets(sent: Buffer): Promise<void> {
   await assertChunkSizeIndependent(async (size) => {
     const socket = Readable.from(splitIntoChunks(sent, size)).pipe(new PassThrough());
     const connection = new PacketConnection(socket);
-    for (let offset = 0; offset < sent.length;) {
+    for (let offset = 0; offset < sent.length; ) {
       const payload = await connection.read();
       const packet = framePackets(connection.sequenceId - 1, [payload]);
       const original = sent.subarray(offset, offset + packet.length);
@@ -251,9 +251,16 @@ function checkAgentState(text: string): void {
 
 const UUID = "3e11fa47-71ca-11e1-9e33-c80aa9429562";
 
+/** `extension` is not compared. No key depends on it, and JSON does not preserve numbers such as 1e999. */
+const listKeys = ({ version, elements }: Keyring) => [
+  version,
+  ...elements.map(({ user, data_id, data_type, data }) => [user, data_id, data_type, data]),
+];
+
 function checkKeyring(text: string): void {
   const keys = ensureServerKeys(parseKeyring(text), UUID);
-  assert.deepEqual(parseKeyring(formatKeyring(keys)), keys, "the keyring changed in a round trip");
+  const again = parseKeyring(formatKeyring(keys));
+  assert.deepEqual(listKeys(again), listKeys(keys), "the keyring changed in a round trip");
 }
 
 const asText = (read: (text: string) => unknown) => (input: Buffer) => read(input.toString());
