@@ -186,7 +186,7 @@ async function checkPackets(sent: Buffer): Promise<void> {
   await assertChunkSizeIndependent(async (size) => {
     const socket = Readable.from(splitIntoChunks(sent, size)).pipe(new PassThrough());
     const connection = new PacketConnection(socket);
-    for (let offset = 0; offset < sent.length; ) {
+    for (let offset = 0; offset < sent.length;) {
       const payload = await connection.read();
       const packet = framePackets(connection.sequenceId - 1, [payload]);
       const original = sent.subarray(offset, offset + packet.length);
