@@ -37,7 +37,9 @@ import {
   type OperationSituation,
 } from "./decision";
 import type { OperationStepState } from "./status";
+import { planGroupMemberStop } from "./groupMemberStop";
 import {
+  deleteInstancePod,
   requestCloneInPlace,
   wipeInstanceVolume,
   readRebuildFacts,
@@ -121,6 +123,7 @@ export const rebuildProcedure = {
   },
   async applyEffect(context, situation, effect): Promise<OperationDecision<RebuildEffect> | undefined> {
     if (effect.action === "wipe") return wipeInstanceVolume(context, effect);
+    if (effect.action === "deletePod") return deleteInstancePod(context, effect);
     const refusal = await requestCloneInPlace(context, effect);
     return refusal === undefined
       ? undefined
@@ -227,8 +230,10 @@ function continueWipe(
   steps: readonly OperationStepState[],
 ): OperationDecision<RebuildEffect> {
   const { name } = instance;
-  const pod = getPreOperationValue(situation, getPodKey(name));
-  if (instance.pod?.uid === pod && instance.pod?.terminating === false) {
+  // A pod that was scheduled just before the claim was deleted holds the claim too.
+  const { uid, node, terminating } = instance.pod ?? {};
+  const pod = node === undefined ? getPreOperationValue(situation, getPodKey(name)) : uid;
+  if (uid === pod && terminating === false) {
     const refused = findRejection(situation, instance)?.replace(/\.$/, "");
     const waitsFor =
       refused === undefined ? findBlocker(situation, instance) : `manual intervention: ${refused}`;
@@ -288,12 +293,26 @@ function beginWipe(
   const { backup } = situation;
   if (backup && "refusal" in backup) return { steps, finalOutcome: buildRefusedOutcome(backup.refusal) };
   const memberId = instance.member?.memberId ?? getPreOperationValue(situation, getMemberKey(name)) ?? "";
-  return planWipe(situation, instance, {
+  return stopOrWipe(situation, instance, { steps, claim, memberId, backupName: backup?.name });
+}
+
+function stopOrWipe(
+  situation: OperationSituation,
+  instance: ObservedInstance,
+  request: WipeRequest,
+): OperationDecision<RebuildEffect> {
+  const stop = planGroupMemberStop(situation, instance);
+  if (!stop) return planWipe(situation, instance, request);
+  const { name } = instance;
+  const { steps, memberId } = request;
+  return {
     steps,
-    claim,
-    memberId,
-    ...(backup && { backupName: backup.name }),
-  });
+    waitsFor:
+      describeTerminationWait(situation, instance, instance.pod?.uid) ??
+      `${name} to stop and leave the group`,
+    before: { ...stop.before, [getMemberKey(name)]: memberId },
+    effect: stop.effect,
+  };
 }
 
 interface WipeRequest {

@@ -64,7 +64,21 @@ export interface CloneInPlaceEffect {
   readonly request: InPlaceRebuildRequest;
 }
 
-export type RebuildEffect = WipeVolumeEffect | CloneInPlaceEffect;
+export interface DeletePodEffect {
+  readonly action: "deletePod";
+  readonly name: string;
+  /** The pod's UID. */
+  readonly pod: string;
+}
+
+export type RebuildEffect = WipeVolumeEffect | CloneInPlaceEffect | DeletePodEffect;
+
+export async function deleteInstancePod(
+  { kube, namespace }: ReconcileContext,
+  { name, pod }: DeletePodEffect,
+): Promise<undefined> {
+  await kube.delete(getInstancePodRef(namespace, name), pod);
+}
 
 /** Returns the reason if the agent did not accept the request. */
 export async function requestCloneInPlace(

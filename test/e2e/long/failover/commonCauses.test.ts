@@ -249,3 +249,17 @@ repairTest(
     await expectOnlineRebuilds(cluster, from);
   },
 );
+
+repairTest(
+  "a group recovers by itself when its primary is killed at the start of a rebuild",
+  { topology: "group" },
+  async ({ primary, replicas: [target = ""] }) => {
+    const from = Date.now();
+    const killPrimary = async (): Promise<void> => {
+      await waitForMember(target, "to shut down", ({ phase }) => phase.includes("shutting down"));
+      await killPodProcess(getNamespacedPodName(primary, WARD), "mysqld");
+    };
+    await Promise.all([porpoise("rebuild", target), killPrimary()]);
+    await expectCloned([target], from);
+  },
+);
