@@ -26,6 +26,8 @@ async function reconcile(): Promise<string[]> {
 function recreatePod(): void {
   harness.nowMs += 1_000;
   harness.syncStatefulSets();
+  const creationTimestamp = new Date(harness.nowMs).toISOString();
+  harness.kube.update(harness.kube.find("Pod retail/shop-2-0")!, { metadata: { creationTimestamp } });
 }
 
 /** Removes shop-2 from the primary's view of the group. */
@@ -59,6 +61,26 @@ test("stops a member outside the group first, because the others expect it to jo
   expect(await reconcile()).toEqual([DELETE_POD]);
   recreatePod();
   harness.agents.updateMember("shop-2", { mysqld: "starting" });
+  expect(await reconcile()).toEqual([DELETE_CLAIM, DELETE_POD]);
+});
+
+test("deletes a new pod whose agent does not respond only if the primary keeps hearing from it", async () => {
+  await reconcile();
+  leaveGroup();
+  harness.agents.members.delete("shop-2");
+  recreatePod();
+  expect(await reconcile()).toEqual([]);
+  harness.nowMs += 30_000;
+  expect(await reconcile()).toEqual([DELETE_POD]);
+});
+
+test("a repair does not start to wait for other instances once its pod has been deleted", async () => {
+  leaveGroup();
+  harness.agents.updateMember("shop-1", { ready: false });
+  harness.agents.updateMember("shop-2", { applierError: "Duplicate entry" });
+  expect(await reconcile()).toEqual([DELETE_POD]);
+  recreatePod();
+  harness.agents.updateMember("shop-2", { mysqld: "starting", applierError: undefined });
   expect(await reconcile()).toEqual([DELETE_CLAIM, DELETE_POD]);
 });
 

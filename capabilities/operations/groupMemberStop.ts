@@ -7,16 +7,25 @@ import type { ObservedInstance } from "../core/cluster/instance";
 import { getPreOperationValue, type OperationDecision, type OperationSituation } from "./decision";
 import type { DeletePodEffect } from "./rebuildVolumes";
 
-/** A busy controller may never see the member between two pods, so it then deletes the volume anyway. */
+/** After this many pod deletions, the volume is deleted even if the group still records the member. */
 const MAX_POD_DELETIONS = 3;
 
-/** The members forget a silent peer after three seconds (agent/group/core/reports.ts), and then store that. */
+/** The members drop a peer that has been silent for three seconds, and then persist the new member list. */
 const FORGOTTEN_AFTER_MS = 3_500;
+
+/** After this time, a group that still records the member must have heard from its new pod. */
+const NEW_POD_GRACE_MS = 30_000;
 
 /** The key in `status.before` for the UIDs of the deleted pods. */
 const getStoppedPodsKey = (name: string): string => `${name}.stoppedPods`;
 
-/** Returns undefined if the instance's volume may be deleted now, and no effect while its pod is stopping. */
+export const listStoppedPods = (situation: OperationSituation, name: string): readonly string[] =>
+  getPreOperationValue(situation, getStoppedPodsKey(name))?.split(",") ?? [];
+
+/**
+ * Returns undefined if the volume may be deleted now. Otherwise returns the pod deletion, or an empty decision
+ * while there is no pod to delete.
+ */
 export function planGroupMemberStop(
   situation: OperationSituation,
   instance: ObservedInstance,
@@ -26,10 +35,11 @@ export function planGroupMemberStop(
   if (spec.topology !== "group" || usesEphemeralStorage(spec)) return undefined;
   if (!isRecordedByGroup(situation, instance)) return undefined;
   if (pod?.uid === undefined || pod.terminating) return {};
-  const stopped = new Set(getPreOperationValue(situation, getStoppedPodsKey(name))?.split(",")).add(pod.uid);
-  if (stopped.size > MAX_POD_DELETIONS) return undefined;
+  const earlier = listStoppedPods(situation, name).filter((uid) => uid !== pod.uid);
+  if (earlier.length > 0 && isStillStarting(instance, situation.now)) return {};
+  if (earlier.length >= MAX_POD_DELETIONS) return undefined;
   return {
-    before: { [getStoppedPodsKey(name)]: [...stopped].join(",") },
+    before: { [getStoppedPodsKey(name)]: [...earlier, pod.uid].join(",") },
     effect: { action: "deletePod", name, pod: pod.uid },
   };
 }
@@ -41,3 +51,6 @@ function isRecordedByGroup({ members }: OperationSituation, { name, member }: Ob
   const peers = members.leader?.peers ?? [];
   return peers.some((peer) => peer.name === name && (peer.answeredMsAgo ?? Infinity) < FORGOTTEN_AFTER_MS);
 }
+
+const isStillStarting = ({ member, pod }: ObservedInstance, now: Date): boolean =>
+  member?.mysqld !== "running" && now.getTime() - Date.parse(pod?.createdAt ?? "") < NEW_POD_GRACE_MS;

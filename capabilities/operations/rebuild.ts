@@ -5,6 +5,7 @@
  * and the member replicates only the later transactions.
  *
  * Where a new member could not join, the agent clones onto its current volume instead (api/plan/rebuild.ts).
+ * A group member's pod is deleted before its volume (groupMemberStop.ts).
  *
  * Instances are rebuilt one at a time. The primary is never rebuilt.
  * Deleted objects are recorded by UID, so nothing is deleted twice. The status alone never authorises a
@@ -37,7 +38,7 @@ import {
   type OperationSituation,
 } from "./decision";
 import type { OperationStepState } from "./status";
-import { planGroupMemberStop } from "./groupMemberStop";
+import { listStoppedPods, planGroupMemberStop } from "./groupMemberStop";
 import {
   deleteInstancePod,
   requestCloneInPlace,
@@ -378,7 +379,7 @@ function findBlocker(situation: OperationSituation, instance: ObservedInstance):
   if (pendingDisruption !== undefined) return pendingDisruption;
   if (isMemberPodBlocked(instance)) return instance.target?.blockedBy;
   // A member that is being added may be waiting for this repair.
-  const isRepair = members.assessments.some((one) => one.name === name && needsRepair(one));
+  const isRepair = isBeingRepaired(situation, name);
   const isHealthy = !isRepair && describeReadinessWait(instance, situation) === undefined;
   const other = findWait(isHealthy ? "rebuild" : "memberChange");
   if (other !== undefined && (!isRepair || members.pendingChange)) return other;
@@ -386,6 +387,13 @@ function findBlocker(situation: OperationSituation, instance: ObservedInstance):
     describeQuorumWait(situation, instance) ??
     (isRepair ? describeCloneWait(situation, name) : describeWaitForOthers(situation, name))
   );
+}
+
+/** The new pod of a stopped group member does not report the damage until its mysqld runs. */
+function isBeingRepaired(situation: OperationSituation, name: string): boolean {
+  const target = situation.members.getAssessment(name);
+  if (!target || target.state === "Healthy") return false;
+  return needsRepair(target) || listStoppedPods(situation, name).length > 0;
 }
 
 function describeQuorumWait(situation: OperationSituation, instance: ObservedInstance): string | undefined {

@@ -253,7 +253,9 @@ repairTest(
 repairTest(
   "a group recovers by itself when its primary is killed at the start of a rebuild",
   { topology: "group" },
-  async ({ primary, replicas: [target = ""] }) => {
+  async ({ primary, replicas }) => {
+    // Of equally up-to-date members, the first bootstraps the group, and a primary cannot be rebuilt.
+    const target = replicas.at(-1) ?? "";
     const from = Date.now();
     const killPrimary = async (): Promise<void> => {
       await waitForMember(target, "to shut down", ({ phase }) => phase.includes("shutting down"));
