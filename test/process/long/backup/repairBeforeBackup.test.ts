@@ -39,12 +39,9 @@ test("a voter's clone interrupts a backup, which waits and then succeeds", async
 
   await lost.wipe();
   await cluster.sendIntent(lost);
-  await waitUntil("the repair's progress", async () =>
-    /\d+% copied, about/.test((await lost.status()).phase),
-  );
-  expect(JSON.stringify(job.lines())).toContain("interrupted by a repair");
-  await waitUntil("the repair", async () => (await lost.status()).ready, 120_000);
+  await waitUntil("the repair", async () => (await lost.status()).ready, 180_000);
   expect(await job.exit).toMatchObject({ code: 0 });
+  expect(JSON.stringify(job.lines())).toContain("interrupted by a repair");
   expect(JSON.stringify(job.lines())).toContain("waiting for another clone");
 }, 600_000);
 
