@@ -176,7 +176,8 @@ test("clones a member through the replication port after its certificate is rene
       type: "cloned",
     });
     expect(await copied.run(1, { name: "follow", ...known })).toEqual({ type: "followed", term: 1 });
-    expect(copied.mysql.snapshot().sourcePort ?? MYSQL_ADMIN_PORT).toBe(MYSQL_ADMIN_PORT);
+    const [replication] = await copied.sql("SHOW REPLICA STATUS");
+    expect(Number(replication?.["Source_Port"])).toBe(MYSQL_ADMIN_PORT);
   } finally {
     await lab.close();
   }
