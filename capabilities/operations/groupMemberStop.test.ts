@@ -46,7 +46,9 @@ function leaveGroup(answeredMsAgo = 50): void {
 
 test("keeps the volume until the member has left the group and the others have forgotten it", async () => {
   expect(await reconcile()).toEqual([DELETE_POD]);
-  expect(harness.getProgressMessage("act")).toBe("Waiting for shop-2 to stop and leave the group.");
+  expect(harness.getProgressMessage("act")).toBe(
+    "Waiting for shop-2 to stop and leave the group before its volume is deleted.",
+  );
   expect(await reconcile()).toEqual([]);
   leaveGroup();
   harness.agents.members.delete("shop-2");

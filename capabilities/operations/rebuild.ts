@@ -304,13 +304,12 @@ function stopOrWipe(
 ): OperationDecision<RebuildEffect> {
   const stop = planGroupMemberStop(situation, instance);
   if (!stop) return planWipe(situation, instance, request);
-  const { name } = instance;
+  const { name, pod } = instance;
   const { steps, memberId } = request;
+  const stuck = pod?.isStuckTerminating && describeTerminationWait(situation, instance, pod.uid);
   return {
     steps,
-    waitsFor:
-      describeTerminationWait(situation, instance, instance.pod?.uid) ??
-      `${name} to stop and leave the group`,
+    waitsFor: stuck ?? `${name} to stop and leave the group before its volume is deleted`,
     before: { ...stop.before, [getMemberKey(name)]: memberId },
     effect: stop.effect,
   };
