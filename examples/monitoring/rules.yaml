@@ -398,7 +398,7 @@ groups:
           page: docs/schema-changes.md#changing-a-large-table
           runbook_url: docs/runbooks.md#porpoiseautoincrementnearlyusedup
       - alert: PorpoiseManyFailovers
-        expr: sum by (namespace, cluster) (increase(porpoise_elections_total{result="won"}[1h])) > 4 unless count by (namespace, cluster) (porpoise_agent_up) == 1
+        expr: sum by (namespace, cluster) (round(increase(porpoise_elections_total{result="won"}[1h]))) > 4 unless count by (namespace, cluster) (porpoise_agent_up) == 1
         for: 0m
         labels:
           severity: warning

@@ -386,7 +386,8 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     title: "Frequent primary changes",
     severity: "warning",
     // A single instance wins an election after every restart, although its cluster cannot fail over.
-    expr: `sum ${BY_CLUSTER} (increase(porpoise_elections_total{$matchers,result="won"}[1h])) > 4 unless count ${BY_CLUSTER} (porpoise_agent_up{$matchers}) == 1`,
+    // increase() extrapolates, so without rounding, four changes would count as slightly more than four.
+    expr: `sum ${BY_CLUSTER} (round(increase(porpoise_elections_total{$matchers,result="won"}[1h]))) > 4 unless count ${BY_CLUSTER} (porpoise_agent_up{$matchers}) == 1`,
     for: "0m",
     summary: `The primary of MySQL cluster ${CLUSTER} changed {{ $value | humanize }} times in the last hour.`,
     remedy:

@@ -32,6 +32,14 @@ const memberMetric = (metric: string, instance: number): string =>
 const buildConditionSeries = (condition: string, reason: string): Series => ({
   [`porpoise_cluster_trouble{${shop},condition="${condition}",reason="${reason}"}`]: "_x10 1x#",
 });
+/** Each instance wins its elections at minute 30, after the counters have been scraped for a while. */
+const countElectionsWon = (...counts: number[]): Series =>
+  Object.fromEntries(
+    counts.map((count, instance) => [
+      `porpoise_elections_total${formatLabels(instance, ',result="won"')}`,
+      `1x59 ${1 + count}x#`,
+    ]),
+  );
 
 const changeBaseline = (pattern: RegExp, change: (values: string) => string): Series =>
   Object.fromEntries(
@@ -128,6 +136,11 @@ export const ALERT_INCIDENTS: Readonly<Record<string, AlertIncident>> = {
       [`porpoise_elections_total${formatLabels(0, ',result="won"')}`]: "1x9 2+1x#",
     },
     expectedAlerts: ["MemberRestarting"],
+  },
+  "the primary changes five times in an hour": {
+    series: countElectionsWon(3, 2),
+    expectedAlerts: ["ManyFailovers"],
+    durationMinutes: 70,
   },
   "a read replica does not respond": {
     series: { [`mysql_up${formatLabels(2, ',role="learner"')}`]: FALLS, [memberMetric("ready", 2)]: FALLS },
@@ -248,6 +261,7 @@ export const ALERT_INCIDENTS: Readonly<Record<string, AlertIncident>> = {
     series: { [memberMetric("primary", 0)]: FALLS, [memberMetric("primary", 1)]: "0x10 1x#" },
     expectedAlerts: [],
   },
+  "four switchovers in an hour": { series: countElectionsWon(2, 2), expectedAlerts: [], durationMinutes: 70 },
   "a prompt forced promotion": {
     series: {
       ...REPLICA_CLUSTER,
