@@ -3,7 +3,7 @@
  * Test servers).
  */
 import { execFile } from "node:child_process";
-import { createHash } from "node:crypto";
+import { createHash, randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import { cp, mkdtemp, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -43,7 +43,8 @@ async function createTemplate(
   install: MysqlPackage,
 ): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), "mysqld-template-"));
-  const partial = `${template}.${process.pid}`;
+  // The lanes of a fault run have their own PID namespaces, so a process ID would not be unique.
+  const partial = `${template}.${randomUUID()}`;
   const [config, boot] = [join(directory, "my.cnf"), join(directory, "boot.sql")];
   const options = Object.entries({ ...SMALL_MYSQLD_OPTIONS, ...install.config }).map(
     ([name, value]) => `${name}=${value}`,
