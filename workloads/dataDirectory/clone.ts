@@ -7,9 +7,9 @@ import type { BackupJobConfig } from "../../api/wire/backups";
 import { CLONE_MIB_PER_S } from "../../api/mysql/clone";
 import { getErrorMessage } from "../../utils/errorMessage";
 import { SEALED_KEYRING_FILE } from "../../lib/keyring/volume";
+import { describeCloneFailure } from "./cloneErrors";
 import { adaptCloneLimit } from "./cloneRate";
 import { retryInterruptedClone } from "./cloneRetry";
-import { appendDiskFullHint } from "../job/diskErrors";
 import type { CloneDonor } from "./donor";
 import {
   JobMysqld,
@@ -61,8 +61,7 @@ export async function cloneIntoDirectory(target: string, input: RemoteCloneReque
       return cloneWith({});
     });
   } catch (error) {
-    const cause = appendDiskFullHint(getErrorMessage(error));
-    throw new Error(`failed to clone ${config.source.instance}: ${cause}`, { cause: error });
+    throw new Error(describeCloneFailure(config.source.instance, getErrorMessage(error)), { cause: error });
   }
 }
 
@@ -150,7 +149,7 @@ async function watchProgress(
     if (now !== last) [last, movedAt] = [now, performance.now()];
     if (performance.now() - movedAt > STALL_MS)
       throw new Error(
-        `the clone made no progress for ${STALL_MS / 1_000} s. A waiting commit on the donor may be blocking it`,
+        `the clone made no progress for ${STALL_MS / 1_000} s. A waiting commit on the donor may be blocking it. Check that the cluster accepts writes`,
       );
   }
 }
