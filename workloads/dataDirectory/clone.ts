@@ -149,7 +149,7 @@ async function watchProgress(
     if (now !== last) [last, movedAt] = [now, performance.now()];
     if (performance.now() - movedAt > STALL_MS)
       throw new Error(
-        `the clone made no progress for ${STALL_MS / 1_000} s. A waiting commit on the donor may be blocking it. Check that the cluster accepts writes`,
+        `the clone made no progress for ${STALL_MS / 1_000} s. A waiting commit on the donor may be blocking it. Check that the donor's cluster is healthy`,
       );
   }
 }

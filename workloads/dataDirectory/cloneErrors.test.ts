@@ -9,15 +9,18 @@ test.each([
   "connect ECONNREFUSED 10.97.0.11:3306",
   "connect EHOSTUNREACH 10.97.0.11:3306",
   "connect ETIMEDOUT",
+  "read ECONNRESET",
+  "write EPIPE",
+  "Client network socket disconnected before secure TLS connection was established",
   "getaddrinfo ENOTFOUND shop-0.shop",
   "the donor became unavailable: no response within 15 s",
 ])("a clone that cannot reach its donor names the remedy: %s", (error) => {
-  const expected = `failed to clone shop-0: ${error}. Check that its pod is running and that the Job's pod can reach it`;
+  const expected = `failed to clone shop-0: ${error}. Check that the donor is running and that the Job's pod can reach it`;
   expect(describeCloneFailure("shop-0", error)).toBe(expected);
   expect(describeCloneFailure("shop-0", `${error}.`)).toBe(expected);
 });
 
-test.each(["mysqld exited unexpectedly: it was killed", "connect ECONNREFUSED /scratch/mysqld.sock"])(
+test.each(["mysqld exited unexpectedly: read ECONNRESET", "connect ECONNREFUSED /scratch/mysqld.sock"])(
   "a failure of the Job's own mysqld does not blame the network: %s",
   (error) => {
     expect(describeCloneFailure("shop-0", error)).toBe(`failed to clone shop-0: ${error}`);
