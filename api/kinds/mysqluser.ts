@@ -17,7 +17,7 @@ export type MySQLUserGrant = NonNullable<MySQLUserSpec["grants"]>[number];
 export const listGrants = ({ grants = [] }: Pick<MySQLUserSpec, "grants">): MySQLUserGrant[] =>
   grants.map((grant) => {
     const names = grant.privileges?.flatMap((list) => list.split(/ *, */));
-    const privileges = names?.filter((name) => !/^grant[ _]+option *$/i.test(name));
+    const privileges = names?.filter((name) => !/^grant[ _]+option[ _]*$/i.test(name));
     return {
       ...grant,
       scope: grant.scope.replaceAll("`", ""),

@@ -8,11 +8,13 @@ import type { NamespaceRestrictedObject } from "../kinds/allowedNamespaces";
 import type { MySQLCluster } from "../kinds/mysqlcluster";
 import type { MySQLDatabase } from "../kinds/mysqldatabase";
 import type { MySQLOperation } from "../kinds/mysqloperation";
-import { listGrants, type MySQLUser, type MySQLUserGrant } from "../kinds/mysqluser";
+import { listGrants, type MySQLUser } from "../kinds/mysqluser";
 import { getClusterNamespace, type PorpoiseResource, type ClusterRef } from "../kinds/object";
 import { replicatesFromExternalServer } from "../kinds/externalSource";
 import { rejectField, type FieldPath, type ValidationProblem } from "../kinds/problem";
-import { ACCOUNT_DATABASES, scopeTouchesDatabase, GLOBAL_SCOPE } from "./scopes";
+import { isTenantGrant } from "./grantRules";
+import { normalisePrivilegeName } from "./privilegeNames";
+import { GLOBAL_SCOPE } from "./scopes";
 
 /** An action that an object asks for, and the field that asks for it. */
 export interface PrivilegedRequest {
@@ -67,7 +69,7 @@ const buildRequestKey = ({ path, value, fullValue = value }: PrivilegedRequest):
 
 export const listPrivilegedUserRequests = ({ spec }: MySQLUser): PrivilegedRequest[] => [
   ...listGrants(spec).flatMap((grant, i) =>
-    isUnprivilegedGrant(grant)
+    isTenantGrant(grant)
       ? []
       : [
           {
@@ -77,10 +79,13 @@ export const listPrivilegedUserRequests = ({ spec }: MySQLUser): PrivilegedReque
             fullValue: [
               grant.scope,
               grant.preset,
-              normalisePrivileges(grant).sort(),
+              (grant.privileges ?? []).map(normalisePrivilegeName).sort(),
               grant.grantOption === true,
             ],
-            alternative: "Limit the scope to application databases",
+            alternative:
+              grant.scope === GLOBAL_SCOPE && isTenantGrant({ ...grant, grantOption: false })
+                ? "Remove grantOption"
+                : "Limit the scope to application databases",
           },
         ],
   ),
@@ -148,32 +153,3 @@ export function checkCrossNamespaceOperation(
 
 const listAdoptionRequests = (adopt = false): PrivilegedRequest[] =>
   adopt ? [{ action: "adopt", path: ["spec", "adopt"], value: true, alternative: "Remove it" }] : [];
-
-/** The privileges of an exporter (the monitor preset). */
-const MONITORING_PRIVILEGES = /^(USAGE|PROCESS|REPLICATION CLIENT|SHOW DATABASES)$/;
-const READ_PRIVILEGES = /^(USAGE|SELECT|SHOW VIEW|EXECUTE)$/;
-/** Anyone who can write to these databases can make administrators run their views and routines. */
-const DIAGNOSTIC_DATABASES = ["sys", "performance_schema"];
-
-const normalisePrivileges = ({ privileges = [] }: MySQLUserGrant): string[] =>
-  privileges.map((name) =>
-    name
-      .trim()
-      .toUpperCase()
-      .replace(/[\s_]+/g, " "),
-  );
-
-/** Returns true for a grant on application databases, or one that gives no more than an exporter has. */
-function isUnprivilegedGrant(grant: MySQLUserGrant): boolean {
-  const { scope, preset } = grant;
-  const hasOnly = (allowed: RegExp): boolean =>
-    preset === undefined && normalisePrivileges(grant).every((name) => allowed.test(name));
-  if (scope === GLOBAL_SCOPE) return preset === "monitor" || hasOnly(MONITORING_PRIVILEGES);
-  // Reading the account tables reveals password hashes.
-  if (ACCOUNT_DATABASES.some((name) => scopeTouchesDatabase(scope, name))) return false;
-  return (
-    !DIAGNOSTIC_DATABASES.some((name) => scopeTouchesDatabase(scope, name)) ||
-    preset === "readOnly" ||
-    hasOnly(READ_PRIVILEGES)
-  );
-}

@@ -40,6 +40,13 @@ export const formatExactDatabaseScope = (name: string): string =>
 export const extractDatabasePattern = (scope: string): string | undefined =>
   scope.endsWith("`.*") ? scope.slice(1, -3).replaceAll("``", "`") : undefined;
 
+/**
+ * Converts a name as MySQL does with lower_case_table_names. It maps each character to exactly one, so İ
+ * becomes i and a final Σ becomes σ.
+ */
+export const foldNameCase = (name: string): string =>
+  [...name].map((letter) => [...letter.toLowerCase()][0]).join("");
+
 /** Returns true if a grant at this scope applies to the whole database. */
 export function scopeCoversDatabase(scope: string, database: string): boolean {
   if (scope === GLOBAL_SCOPE) return true;
@@ -52,7 +59,7 @@ export function scopeCoversDatabase(scope: string, database: string): boolean {
  * lower case, as the system databases are.
  */
 export function scopeTouchesDatabase(declared: string, database: string): boolean {
-  const { level, text } = parseGrantScope(declared.toLowerCase());
+  const { level, text } = parseGrantScope(foldNameCase(declared));
   return level === "table"
     ? text.startsWith(`${quoteIdentifier(database)}.`)
     : scopeCoversDatabase(text, database);

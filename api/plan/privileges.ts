@@ -4,11 +4,14 @@ import { rewriteGlobalGrants, resolveEffectiveGrants } from "../mysql/globalGran
 import { hasAmbiguousGrantPatterns, type PrivilegesByScope } from "../mysql/overlappingGrants";
 import { ROOT_DYNAMIC_PRIVILEGES, ROOT_PRIVILEGES } from "../mysql/initialData";
 import {
+  ALL_PRIVILEGES,
   DATABASE_PRIVILEGES,
   GRANT_OPTION,
+  normalisePrivilegeName,
   splitPrivilegeList,
   STATIC_PRIVILEGES,
   TABLE_PRIVILEGES,
+  USAGE,
 } from "../mysql/privilegeNames";
 import { scopeContainsScope, parseGrantScope, GLOBAL_SCOPE, type GrantScope } from "../mysql/scopes";
 
@@ -69,9 +72,10 @@ function collectPrivileges(grants: readonly DesiredGrant[], literal: boolean): R
   for (const { scope, names, grantOption } of grants.flatMap(expandPreset)) {
     const grantScope = parseGrantScope(scope, literal);
     const own = privileges.get(grantScope.text) ?? new Set<string>();
-    for (const name of names.flatMap((one) => normalizePrivilege(one, grantScope)))
+    for (const name of names.flatMap((one) => expandPrivilege(one, grantScope)))
       if (STATIC_PRIVILEGES.has(name)) own.add(name);
-      else dynamicPrivileges.set(name, grantOption || (dynamicPrivileges.get(name) ?? false));
+      else if (grantScope.level === "server")
+        dynamicPrivileges.set(name, grantOption || (dynamicPrivileges.get(name) ?? false));
     if (grantOption) own.add(GRANT_OPTION);
     if (own.size > 0) privileges.set(grantScope.text, own);
   }
@@ -130,14 +134,9 @@ const PRESETS: Readonly<
   ],
 };
 
-/** Converts spellings such as CREATE_VIEW and backup_admin to the names that MySQL lists. */
-export function normalizePrivilege(name: string, { level }: GrantScope): readonly string[] {
-  const normalised = name
-    .trim()
-    .toUpperCase()
-    .replace(/[\s_]+/g, " ");
-  if (normalised === "USAGE") return [];
-  if (normalised === "ALL" || normalised === "ALL PRIVILEGES")
-    return level === "table" ? TABLE_PRIVILEGES : DATABASE_PRIVILEGES;
-  return [STATIC_PRIVILEGES.has(normalised) ? normalised : normalised.replaceAll(" ", "_")];
+/** Returns the privileges that a declared name stands for at this scope. */
+export function expandPrivilege(spelling: string, { level }: GrantScope): readonly string[] {
+  const name = normalisePrivilegeName(spelling);
+  if (name === ALL_PRIVILEGES) return level === "table" ? TABLE_PRIVILEGES : DATABASE_PRIVILEGES;
+  return name === USAGE ? [] : [name];
 }

@@ -12,28 +12,39 @@ import {
 } from "./schema";
 
 const MAX_TEXT_LENGTH = 1_024;
-const MAX_HOSTS = 32;
+export const MAX_REPORTED_ITEMS = 32;
 const boundedText = truncatedStringSchema(MAX_TEXT_LENGTH);
+const boundedList = pipe(
+  array(boundedText),
+  transform((items) => items.slice(0, MAX_REPORTED_ITEMS)),
+);
 
 /** The state in MySQL of one MySQLUser or MySQLDatabase. */
 const DECLARED_STATE = objectSchema({
   owner: stringSchema,
   /**
-   * `applied`: MySQL matches the declaration. `absent`: it does not exist in MySQL. `refused`: `why` gives
-   * the problem.
+   * `applied`: MySQL matches the declaration, apart from `waitingGrants`. `absent`: it does not exist in MySQL,
+   * apart from the locked accounts in `keptDefiners`. `blocked`: another session holds a lock, `why` names that
+   * session, and the agent retries. `refused`: `why` gives the problem.
    */
-  state: enumSchema("applied", "absent", "refused"),
+  state: enumSchema("applied", "absent", "blocked", "refused"),
   /** An error message from MySQL or from the agent. */
   why: maybe(boundedText),
   /** For a user: the desired passwords are set on every host, even if something else was rejected. */
   hasPasswords: trueOrAbsentSchema,
   /** For a user: the hosts for which the account exists. */
-  hosts: maybe(
-    pipe(
-      array(boundedText),
-      transform((hosts) => hosts.slice(0, MAX_HOSTS)),
-    ),
-  ),
+  hosts: maybe(boundedList),
+  /** For a user: the grants whose table does not exist yet, such as "SELECT on app.orders". */
+  waitingGrants: maybe(boundedList),
+  /** For a user: the revocations that wait for a grant to succeed, such as "INSERT on app.*". */
+  delayedRevocations: maybe(boundedList),
+  /**
+   * For a user: the objects whose definer is one of its accounts that is no longer declared, such as
+   * "trigger app.audit (migrator@%)". The agent drops such an account when it defines nothing.
+   */
+  keptDefiners: maybe(boundedList),
+  /** For a user: the objects that it defines and cannot run, such as "event app.purge (needs EVENT on app.*)". */
+  brokenObjects: maybe(boundedList),
   /** The most recent manual change in MySQL that the agent reverted, and when (RFC 3339). */
   corrected: maybe(objectSchema({ at: boundedText, what: boundedText })),
 });

@@ -22,6 +22,12 @@ import {
 import { passwordHashesSchema } from "./passwords";
 
 /**
+ * When a password of the account was last withdrawn as compromised (RFC 3339). If this is later than the time
+ * that MySQL records, the agent ends the account's sessions on every member, after it has set the passwords.
+ */
+const compromisedAt = maybe(nameSchema);
+
+/**
  * An account that the agents create from one of the cluster's Secrets, sent during a password rotation. Its
  * state is reported with the users.
  */
@@ -31,6 +37,7 @@ const DESIRED_LOGIN = objectSchema({
   name: nameSchema,
   /** The password hashes, as for a user. */
   hashes: passwordHashesSchema(1),
+  compromisedAt,
 });
 export type DesiredLogin = InferMessage<typeof DESIRED_LOGIN>;
 
@@ -101,6 +108,9 @@ export const USER_DECLARATION = objectSchema({
   locked: booleanSchema,
   /** The encrypted login for replica clusters (docs/adr/0058). If absent, the stored one is kept. */
   sealedLogin: maybe(nameSchema),
+  /** The cluster allows the resource's namespace but does not trust it (api/mysql/grantRules.ts). */
+  isTenant: trueOrAbsentSchema,
+  compromisedAt,
 });
 
 const DESIRED_USER = pipe(
@@ -133,6 +143,12 @@ export const DESIRED_ACCOUNTS_SCHEMA = objectSchema({
   /** Identifies this document. The report says which revision is being applied. */
   revision: nameSchema,
   users: listSchema(DESIRED_USER),
+  /**
+   * Users whose password is unknown, for example because its Secret is missing. Their existing accounts keep
+   * their passwords and certificate subjects, and follow the rest of the declaration. No account is created or
+   * adopted. They are reported with `users`.
+   */
+  usersWithoutPassword: maybe(listSchema(USER_DECLARATION)),
   databases: listSchema(DESIRED_DATABASE),
   /** Agents up to 0.3.0 ignore this, and require `adopt`. */
   handover: maybe(ACCOUNT_HANDOVER),

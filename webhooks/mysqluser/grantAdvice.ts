@@ -4,22 +4,34 @@
  */
 import { listGrants, type MySQLUserGrant, type MySQLUserSpec } from "../../api/kinds/mysqluser";
 import { createAdvice, type ValidationProblem } from "../../api/kinds/problem";
-import { DATABASE_PRIVILEGES, STATIC_PRIVILEGES, TABLE_PRIVILEGES } from "../../api/mysql/privilegeNames";
+import { STATIC_PRIVILEGES, TABLE_PRIVILEGES } from "../../api/mysql/privilegeNames";
 import { parseGrantScope } from "../../api/mysql/scopes";
 import { computeEditDistance, findClosestSpelling } from "../../api/mysql/suggestion";
 import { ALL_VOCABULARIES, getServerVocabulary } from "../../api/mysql/vocabulary";
-import { normalizePrivilege } from "../../api/plan/privileges";
+import { expandPrivilege } from "../../api/plan/privileges";
 
 /** Without the cluster's version, the privileges of every series count as known. */
+export function listKnownPrivileges(version?: string | number): string[] {
+  const vocabularies = version === undefined ? ALL_VOCABULARIES : [getServerVocabulary(version)];
+  return [...STATIC_PRIVILEGES, ...vocabularies.flatMap(({ dynamicPrivileges }) => dynamicPrivileges)];
+}
+
+/** Returns the remedy for a privilege that is not among the `known` ones. */
+export function suggestPrivilege(name: string, known: readonly string[]): string {
+  // A short word is close to unrelated privileges, as READ is to RELOAD.
+  const similar = known.filter((one) => computeEditDistance(name, one) <= name.length / 3);
+  const closest = findClosestSpelling(name, similar);
+  return closest === undefined ? "Use a name from SHOW PRIVILEGES, or a preset." : `Use ${closest}.`;
+}
+
 export function warnIneffectiveGrants(
   spec: Pick<MySQLUserSpec, "grants">,
   version?: string | number,
 ): ValidationProblem[] {
-  const vocabularies = version === undefined ? ALL_VOCABULARIES : [getServerVocabulary(version)];
-  const known = [...STATIC_PRIVILEGES, ...vocabularies.flatMap(({ dynamicPrivileges }) => dynamicPrivileges)];
+  const known = listKnownPrivileges(version);
   return listGrants(spec).flatMap((grant, i) => {
     const scope = parseGrantScope(grant.scope);
-    const names = (grant.privileges ?? []).flatMap((name) => normalizePrivilege(name, scope));
+    const names = (grant.privileges ?? []).flatMap((name) => expandPrivilege(name, scope));
     const problems = [
       describeScope(grant, names),
       ...names.map((name) => describePrivilege(name, grant.scope, known)),
@@ -30,22 +42,9 @@ export function warnIneffectiveGrants(
 
 function describePrivilege(name: string, scope: string, known: readonly string[]): string | undefined {
   if (name === "PROXY") return "MySQL grants PROXY on an account, which a scope cannot name. Remove it.";
-  if (!known.includes(name)) {
-    // A short word is close to unrelated privileges, as READ is to RELOAD.
-    const similar = known.filter((one) => computeEditDistance(name, one) <= name.length / 3);
-    const closest = findClosestSpelling(name, similar);
-    const remedy =
-      closest === undefined ? "Use a name from SHOW PRIVILEGES, or a preset." : `Use ${closest}.`;
-    return `the cluster's MySQL rejects the privilege ${name}, unless a plugin or a later patch release defines it. ${remedy}`;
-  }
-  const { level } = parseGrantScope(scope);
-  if (level === "server" || TABLE_PRIVILEGES.includes(name)) return undefined;
-  // The agents grant a dynamic privilege globally, whatever its scope.
-  if (!STATIC_PRIVILEGES.has(name))
-    return `${name} applies to the whole server, and cannot be limited to ${scope}. Grant it on "*.*".`;
-  if (!DATABASE_PRIVILEGES.includes(name))
-    return `MySQL rejects ${name} on ${scope}, because it is a global privilege. Grant it on "*.*".`;
-  return level === "table"
+  if (!known.includes(name))
+    return `the cluster's MySQL rejects the privilege ${name}, unless a plugin or a later patch release defines it. ${suggestPrivilege(name, known)}`;
+  return parseGrantScope(scope).level === "table" && !TABLE_PRIVILEGES.includes(name)
     ? `MySQL rejects ${name} on the table ${scope}. Grant it on ${scope.split(".")[0]}.*.`
     : undefined;
 }
