@@ -231,14 +231,14 @@ spec:
                 locked:
                   type: boolean
                   default: false
-                  description: If true, the account is locked. Existing connections stay open.
+                  description: If true, the account is locked and its sessions are ended. It keeps its password.
                 ensure:
                   type: string
                   enum: [present, absent]
                   default: present
                   description: >-
                     present creates the account and keeps it in sync with this spec. absent drops the account,
-                    regardless of deletionPolicy.
+                    regardless of deletionPolicy, and discards its generated password and client certificate.
                 adopt:
                   type: boolean
                   default: false
@@ -247,9 +247,11 @@ spec:
                     grants. Otherwise that account is left unchanged and Ready is False.
                 deletionPolicy:
                   type: string
-                  enum: [delete, retain]
+                  enum: [delete, lock, retain]
                   default: delete
-                  description: Whether deleting this object drops the account in MySQL.
+                  description: >-
+                    What deleting this object does to the account. delete drops it. lock locks it until the object is
+                    created again, and retain leaves it unchanged. Both keep its password and its Secrets.
             status:
               type: object
               description: Observed state of the account. Read-only.
@@ -283,8 +285,33 @@ spec:
                   x-kubernetes-list-type: atomic
                   description: Hosts for which the account exists.
                   items: { type: string, maxLength: 255 }
+                waitingGrants:
+                  type: array
+                  maxItems: 32
+                  x-kubernetes-list-type: atomic
+                  description: Grants that take effect when their table exists.
+                  items: { type: string, maxLength: 1024 }
+                delayedRevocations:
+                  type: array
+                  maxItems: 32
+                  x-kubernetes-list-type: atomic
+                  description: Privileges that are revoked as soon as the grants that may replace them have succeeded.
+                  items: { type: string, maxLength: 1024 }
+                keptDefiners:
+                  type: array
+                  maxItems: 32
+                  x-kubernetes-list-type: atomic
+                  description: Views, routines, triggers and events for which a removed account is kept as their definer.
+                  items: { type: string, maxLength: 1024 }
+                brokenObjects:
+                  type: array
+                  maxItems: 32
+                  x-kubernetes-list-type: atomic
+                  description: Views, routines, triggers and events that the account defines and lacks the privileges to run.
+                  items: { type: string, maxLength: 1024 }
                 secret: { type: string, maxLength: 253, description: "Name of the Secret with the connection details." }
                 passwordChangedAt: { type: string, format: date-time, description: "Time of the last password change." }
+                compromisedAt: { type: string, maxLength: 64, description: "The last value of the annotation porpoise.dev/compromised for which MySQL has discarded the passwords." }
                 binding:
                   type: object
                   description: Reference to the same Secret for the Service Binding specification.

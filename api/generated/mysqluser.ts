@@ -55,14 +55,14 @@ export interface MySQLUserSpec {
   readonly roles?: readonly string[];
   /** Resource limits of the account. 0 or unset means unlimited. */
   readonly limits?: MySQLUserSpecLimits;
-  /** If true, the account is locked. Existing connections stay open. Default: false. */
+  /** If true, the account is locked and its sessions are ended. It keeps its password. Default: false. */
   readonly locked?: boolean;
-  /** present creates the account and keeps it in sync with this spec. absent drops the account, regardless of deletionPolicy. Default: "present". */
+  /** present creates the account and keeps it in sync with this spec. absent drops the account, regardless of deletionPolicy, and discards its generated password and client certificate. Default: "present". */
   readonly ensure?: "present" | "absent";
   /** If true, Porpoise takes over an existing account of the same name and replaces its password and grants. Otherwise that account is left unchanged and Ready is False. Default: false. */
   readonly adopt?: boolean;
-  /** Whether deleting this object drops the account in MySQL. Default: "delete". */
-  readonly deletionPolicy?: "delete" | "retain";
+  /** What deleting this object does to the account. delete drops it. lock locks it until the object is created again, and retain leaves it unchanged. Both keep its password and its Secrets. Default: "delete". */
+  readonly deletionPolicy?: "delete" | "lock" | "retain";
 }
 
 export interface MySQLUserStatusConditionsItem {
@@ -102,10 +102,20 @@ export interface MySQLUserStatus {
   readonly counterpart?: string;
   /** Hosts for which the account exists. */
   readonly hosts?: readonly string[];
+  /** Grants that take effect when their table exists. */
+  readonly waitingGrants?: readonly string[];
+  /** Privileges that are revoked as soon as the grants that may replace them have succeeded. */
+  readonly delayedRevocations?: readonly string[];
+  /** Views, routines, triggers and events for which a removed account is kept as their definer. */
+  readonly keptDefiners?: readonly string[];
+  /** Views, routines, triggers and events that the account defines and lacks the privileges to run. */
+  readonly brokenObjects?: readonly string[];
   /** Name of the Secret with the connection details. */
   readonly secret?: string;
   /** Time of the last password change. */
   readonly passwordChangedAt?: string;
+  /** The last value of the annotation porpoise.dev/compromised for which MySQL has discarded the passwords. */
+  readonly compromisedAt?: string;
   /** Reference to the same Secret for the Service Binding specification. */
   readonly binding?: MySQLUserStatusBinding;
 }

@@ -69,6 +69,13 @@ export const ANNOTATION = {
   rotate: "porpoise.dev/rotate",
   /** On a MySQLUser, with `rotate`: `manual` keeps the previous password valid until the next rotation. */
   discard: "porpoise.dev/discard",
+  /**
+   * On a MySQLUser, or on Secret `<c>-app` or `<c>-root`: the time (RFC 3339) at which its password was reported
+   * as compromised. Each new value withdraws the passwords once.
+   */
+  compromised: "porpoise.dev/compromised",
+  /** On Secret `<c>-app` or `<c>-root`: the last value of `compromised` that MySQL has acted on. */
+  compromiseHandled: "porpoise.dev/compromise-handled",
   /** Like `rotate`, but for the certificates that the CA signs. */
   rotateCertificates: "porpoise.dev/rotate-certificates",
   /** On a MySQLBackupSchedule: each new value requests one restore test. */
