@@ -92,7 +92,7 @@ export async function listPublicNames(root: string, paths: readonly string[]): P
   const readFolder = (folder: string): string[] =>
     shipped.filter((path) => path.startsWith(folder)).map(read);
   const examples = paths.filter((path) => /^examples\/.*\.yaml$/.test(path)).map(read);
-  const reasonFiles = shipped.filter((path) => /^api\/(kinds\/)?(events|conditions)\.ts$/.test(path));
+  const reasonFiles = shipped.filter((path) => /^api\/kinds\/(events|conditions)\.ts$/.test(path));
   const chart = JSON.parse(read("charts/porpoise/values.schema.json")) as Schema;
   return {
     fields: sorted(listCrdFields({ paths, read })),
@@ -113,7 +113,7 @@ export async function listPublicNames(root: string, paths: readonly string[]): P
       ...findMatches(readFolder("capabilities/monitoring/"), /"(Porpoise[A-Z]\w+)"/g),
     ]),
     steps: sorted(readFolder("capabilities/operations/").flatMap(listStepNames)),
-    cli: paths.includes("cli/plugin/commands.ts") ? sorted(await listCommandLines(root)) : [],
+    cli: sorted(await listCommandLines(root)),
     jsonKeys: sorted(listJsonKeys(root, paths)),
   };
 }

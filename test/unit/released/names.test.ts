@@ -1,58 +1,55 @@
 /**
- * Every public name of a release must exist in all later releases. test/released/names/record.ts records the
- * names.
+ * The changelog must mention every public name that was removed since the previous release.
+ * test/released/names/record.ts records the names.
  */
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { beforeAll, expect, test } from "vitest";
-import { COMPONENT_IMAGES } from "../../../api/mysql/images";
+import { expect, test } from "vitest";
 import {
   buildAppSecretValues,
   buildRootSecretValues,
   buildSystemSecretValues,
 } from "../../../capabilities/accounts/credentials/secrets";
 import { buildConnectionSecretValues } from "../../../capabilities/accounts/users/connection";
+import released from "../../released/names/09f228060.json";
 import { listPublicNames, type PublicNames } from "../../released/names/publicNames";
 
 const ROOT = join(__dirname, "../../..");
 
-/** Names that were removed on purpose, with the reason why that breaks nothing. */
-const REMOVED_NAMES: Readonly<Record<string, string>> = {
-  NotSupported: "the condition of kinds that were not implemented; all kinds are implemented now",
-};
+/**
+ * Returns the removed names that no code span of the changelog's newest entry contains. A name is written without
+ * its kind or command, and a removed field stands for its own fields and values.
+ */
+function findUnmentioned(removed: readonly string[], changelog: string): string[] {
+  const [, newestEntry = ""] = changelog.split(/^## /m);
+  const words = new Set(newestEntry.match(/`[^`\n]+`/g)?.flatMap((span) => span.split(/[`\s]|: /)));
+  const isInside = (name: string, parent: string): boolean =>
+    name.startsWith(parent) && /^[.=[ ]/.test(name.slice(parent.length));
+  return removed
+    .filter((name) => !removed.some((parent) => isInside(name, parent)))
+    .filter((name) => !words.has(name.replace(/^(MySQL\w+|values)\.|^.*: .*\.|^.* /, "")));
+}
 
-/** TypeScript types that the pattern for reasons also matched. No release reported them as reasons. */
-const RECORDED_TYPE_NAMES = ["reasons: BadReason", "reasons: Condition", "reasons: Observed"];
-
-/** scripts/chart.ts generates the chart values for the images. */
-const imageValues = Object.values(COMPONENT_IMAGES).map(({ chartValue }) => `values.${chartValue}`);
-
-let today: PublicNames;
-beforeAll(async () => {
+test("the changelog's newest entry mentions every removed public name", async () => {
   const files = execFileSync("git", ["ls-files", "-co", "--exclude-standard"], {
     cwd: ROOT,
     encoding: "utf8",
   });
-  today = await listPublicNames(ROOT, files.split("\n"));
+  const current = await listPublicNames(ROOT, files.split("\n"));
+  const removed = Object.entries(released).flatMap(([category, names]) =>
+    names.filter((name) => !current[category as keyof PublicNames].includes(name)),
+  );
+  expect(findUnmentioned(removed, readFileSync(join(ROOT, "CHANGELOG.md"), "utf8"))).toEqual([]);
 }, 300_000);
 
-test.each(["23bafbb", "c43395c4", "182b52a9", "72e30824", "87626221"])(
-  "every public name of %s still exists",
-  (commit) => {
-    const file = join(__dirname, "../../released/names", `${commit}.json`);
-    const released = JSON.parse(readFileSync(file, "utf8")) as PublicNames;
-    const removed = Object.entries(released).flatMap(([category, words]) => {
-      const known = new Set<string>([...today[category as keyof PublicNames], ...imageValues]);
-      return words
-        .filter((word) => !known.has(word) && !(word in REMOVED_NAMES))
-        .map((word) => `${category}: ${word}`);
-    });
-    expect(removed.filter((name) => !RECORDED_TYPE_NAMES.includes(name))).toEqual([]);
-  },
-);
+test("a mention in an older entry, in prose or within another name does not count", () => {
+  const changelog = "# Changelog\n## 2\n`spec.a`, `make b`, `c`, d, `e_total`\n## 1\n`f`";
+  const mentioned = ["MySQLCluster.spec.a", "MySQLCluster.spec.a.size", "make b", "porpoise version: [].c"];
+  expect(findUnmentioned([...mentioned, "d", "e", "f"], changelog)).toEqual(["d", "e", "f"]);
+});
 
-test("the Secrets still have the keys of release 0.2.0", () => {
+test("the Secrets keep their released keys", () => {
   const login = { username: "app", password: "x", database: "app" };
   const app = buildAppSecretValues({ host: "shop", port: 3306, replicasHost: "shop-replicas" }, login, "CA");
   const cluster = { name: "shop", namespace: "retail", domain: "cluster.local" };

@@ -29,6 +29,8 @@ __export(stdin_exports, {
   CHECKSUM_REQUEST_SCHEMA: () => CHECKSUM_REQUEST_SCHEMA,
   CHECKSUM_RESPONSE_SCHEMA: () => CHECKSUM_RESPONSE_SCHEMA,
   CLUSTER_INTENT_SCHEMA: () => CLUSTER_INTENT_SCHEMA,
+  COPY_CORRUPTION_SCHEMA: () => COPY_CORRUPTION_SCHEMA,
+  CORRUPTION_RECORD_SCHEMA: () => CORRUPTION_RECORD_SCHEMA,
   CORRUPTION_SCHEMA: () => CORRUPTION_SCHEMA,
   DEMOTION_NOTICE_SCHEMA: () => DEMOTION_NOTICE_SCHEMA,
   DESIRED_ACCOUNTS_SCHEMA: () => DESIRED_ACCOUNTS_SCHEMA,
@@ -39,6 +41,7 @@ __export(stdin_exports, {
   EXTERNAL_SERVER_STATE_SCHEMA: () => EXTERNAL_SERVER_STATE_SCHEMA,
   GROUP_MEMBER_REPORT_SCHEMA: () => GROUP_MEMBER_REPORT_SCHEMA,
   INTENT_RESPONSE_SCHEMA: () => INTENT_RESPONSE_SCHEMA,
+  IN_PLACE_REBUILD_REQUEST_SCHEMA: () => IN_PLACE_REBUILD_REQUEST_SCHEMA,
   IN_PLACE_RESTORE_REQUEST_SCHEMA: () => IN_PLACE_RESTORE_REQUEST_SCHEMA,
   IN_PLACE_RESTORE_RESPONSE_SCHEMA: () => IN_PLACE_RESTORE_RESPONSE_SCHEMA,
   JOB_PROGRESS_SCHEMA: () => JOB_PROGRESS_SCHEMA,
@@ -46,6 +49,7 @@ __export(stdin_exports, {
   KILL_RESPONSE_SCHEMA: () => KILL_RESPONSE_SCHEMA,
   LINK_FEED_STATUS_SCHEMA: () => LINK_FEED_STATUS_SCHEMA,
   LINK_QUERY_SCHEMA: () => LINK_QUERY_SCHEMA,
+  MEMBER_LOAD_SCHEMA: () => MEMBER_LOAD_SCHEMA,
   MEMBER_STATUS_SCHEMA: () => MEMBER_STATUS_SCHEMA,
   MEMORY_SUSPECT_SCHEMA: () => MEMORY_SUSPECT_SCHEMA,
   PASSWORDS_REQUEST_SCHEMA: () => PASSWORDS_REQUEST_SCHEMA,
@@ -56,7 +60,7 @@ __export(stdin_exports, {
   QUORUM_RECOVERY_PLAN_SCHEMA: () => QUORUM_RECOVERY_PLAN_SCHEMA,
   QUORUM_RECOVERY_REQUEST_SCHEMA: () => QUORUM_RECOVERY_REQUEST_SCHEMA,
   QUORUM_RECOVERY_RESULT_SCHEMA: () => QUORUM_RECOVERY_RESULT_SCHEMA,
-  RAFT_MESSAGES: () => RAFT_MESSAGE_SCHEMAS,
+  RAFT_MESSAGE_SCHEMAS: () => RAFT_MESSAGE_SCHEMAS,
   RECORD_ANNOTATION_SCHEMA: () => RECORD_ANNOTATION_SCHEMA,
   REMOTE_PRIMARY_STATE_SCHEMA: () => REMOTE_PRIMARY_STATE_SCHEMA,
   ROOT_BLOCKER_SCHEMA: () => ROOT_BLOCKER_SCHEMA,
@@ -66,6 +70,7 @@ __export(stdin_exports, {
   SOURCE_CLUSTER_INTENT_SCHEMA: () => SOURCE_CLUSTER_INTENT_SCHEMA,
   SOURCE_WRITE_SCHEMA: () => SOURCE_WRITE_SCHEMA,
   STATEMENT_EXAMPLE_SCHEMA: () => STATEMENT_EXAMPLE_SCHEMA,
+  SUSPECT_PAGE_SCHEMA: () => SUSPECT_PAGE_SCHEMA,
   SWITCHOVER_REQUEST_SCHEMA: () => SWITCHOVER_REQUEST_SCHEMA,
   SWITCHOVER_RESPONSE_SCHEMA: () => SWITCHOVER_RESPONSE_SCHEMA,
   TOP_STATEMENTS_SCHEMA: () => TOP_STATEMENTS_SCHEMA,
@@ -77,7 +82,7 @@ __export(stdin_exports, {
   WRITER_ROLE_REQUEST_SCHEMA: () => WRITER_ROLE_REQUEST_SCHEMA,
   WRITER_ROLE_RESPONSE_SCHEMA: () => WRITER_ROLE_RESPONSE_SCHEMA,
   WRITE_PROBE_SCHEMA: () => WRITE_PROBE_SCHEMA,
-  messageIn: () => parseWireMessage
+  parseWireMessage: () => parseWireMessage
 });
 module.exports = __toCommonJS(stdin_exports);
 
@@ -485,6 +490,8 @@ var ARCHIVE_STATE_SCHEMA = objectSchema({
   gap: (0, import_valibot5.fallback)((0, import_valibot2.optional)(ARCHIVE_GAP), void 0),
   /** The most recent hole that makes part of the `keep` period unrestorable, even if a backup bridges it. */
   hole: (0, import_valibot5.fallback)((0, import_valibot2.optional)(ARCHIVE_GAP), void 0),
+  /** The newest backup, if its key differs from the archive's and no change of the archive's key explains that. */
+  backupWithOtherKey: (0, import_valibot5.fallback)((0, import_valibot2.optional)(truncatedStringSchema(MAX_PROBLEM_LENGTH)), void 0),
   /** The archive is much longer than `keep`: it starts at `since`, for the sake of this backup or folder. */
   overdue: (0, import_valibot5.fallback)(
     (0, import_valibot2.optional)(objectSchema({ since: timestampSchema, path: truncatedStringSchema(MAX_PROBLEM_LENGTH) })),
@@ -506,14 +513,35 @@ var ARCHIVE_STATE_SCHEMA = objectSchema({
 
 // api/wire/corruption.ts
 var CORRUPTION_SCHEMA = objectSchema({
-  /** When InnoDB first reported it (RFC 3339). */
+  /** When the member was marked (RFC 3339). */
   since: stringSchema,
   /**
    * The affected tables as `database.table`, or the name of a tablespace that does not belong to a single
    * table. It is empty until mysqld has started.
    */
-  tables: listSchema(stringSchema)
+  tables: listSchema(stringSchema),
+  /** The IDs of the affected tablespaces, which a clone preserves. Release 0.5.0 reports only `tables`. */
+  spaces: (0, import_valibot2.optional)(listSchema(countSchema))
 });
+var CORRUPTION_RECORD_SCHEMA = objectSchema({
+  since: stringSchema,
+  /** `table` is absent until a running mysqld has named the tablespace. */
+  tablespaces: listSchema(objectSchema({ space: countSchema, table: (0, import_valibot2.optional)(stringSchema) })),
+  /**
+   * The tables of a donor that reported no tablespace IDs, until mysqld has looked them up. If the donor named
+   * no table either, the list is empty and the mark lasts until the next clone.
+   */
+  inheritedTables: (0, import_valibot2.optional)(listSchema(stringSchema))
+});
+var SUSPECT_PAGE_SCHEMA = objectSchema({
+  space: countSchema,
+  /** Relative to the data directory. */
+  file: truncatedStringSchema(1024),
+  offset: countSchema,
+  length: countSchema,
+  sha256: truncatedStringSchema(64)
+});
+var COPY_CORRUPTION_SCHEMA = objectSchema({ suspectPage: (0, import_valibot2.optional)(SUSPECT_PAGE_SCHEMA) });
 
 // api/wire/diskProbe.ts
 var DISK_THROUGHPUT = objectSchema({ operationsPerSecond: numberSchema, bytesPerSecond: numberSchema });
@@ -532,6 +560,14 @@ var WRITE_PROBE_SCHEMA = objectSchema({
   latencyMs: (0, import_valibot2.optional)(numberSchema),
   /** The error, if consecutive probes have failed for a reason other than a lock. */
   error: (0, import_valibot2.optional)(stringSchema)
+});
+var MEMBER_LOAD_SCHEMA = objectSchema({
+  /** Next to no rows have been read or changed for about ten seconds. */
+  isIdle: booleanSchema,
+  /** On a primary: how long recent commits waited for acknowledgements, on average. */
+  ackWaitMs: (0, import_valibot2.optional)(numberSchema),
+  /** While the member serves a clone: the mean of the fsync probes in the last second. */
+  fsyncMs: (0, import_valibot2.optional)(numberSchema)
 });
 
 // api/wire/drain.ts
@@ -585,6 +621,10 @@ var GROUP_MEMBER_REPORT_SCHEMA = objectSchema({
   standing: enumSchema("down", "out", "joins", "in", "lost"),
   /** All transactions that the member has executed or received. Absent if unknown. */
   has: (0, import_valibot2.optional)(gtidSetSchema),
+  /** The transactions in `has` that the member logged outside a group and that changed no data. */
+  harmless: (0, import_valibot2.optional)(gtidSetSchema),
+  /** The member's relay log has a transaction that it cannot apply, so it can neither join nor bootstrap. */
+  cannotApply: trueOrAbsentSchema,
   /** The member has discarded its data in order to be cloned. */
   isCopying: trueOrAbsentSchema,
   /** The transactions purged from the member's binary logs. */
@@ -604,6 +644,8 @@ var GROUP_MEMBER_REPORT_SCHEMA = objectSchema({
   isBusy: trueOrAbsentSchema,
   /** InnoDB has reported a corrupt page in the member's data. */
   isCorrupt: trueOrAbsentSchema,
+  /** The member's data volume is full or does not respond, so the member may be about to leave. */
+  hasDiskFault: trueOrAbsentSchema,
   /** The member's proposal to bootstrap a group. */
   asks: (0, import_valibot2.optional)(
     objectSchema({
@@ -626,11 +668,70 @@ var GROUP_MEMBER_REPORT_SCHEMA = objectSchema({
   waitsForLock: trueOrAbsentSchema,
   address: stringSchema,
   /** The pod's node. Agents of earlier releases omit it. */
-  node: (0, import_valibot2.optional)(stringSchema)
+  node: (0, import_valibot2.optional)(stringSchema),
+  /** Absent for pods that were created before 0.6.0. */
+  podUid: (0, import_valibot2.optional)(stringSchema)
 });
 
 // api/wire/intent.ts
 var import_valibot6 = require("valibot");
+
+// api/wire/sessions.ts
+var SESSION_SCHEMA = objectSchema({
+  /** The connection ID. IDs are per instance, and restart with mysqld. */
+  id: countSchema,
+  user: stringSchema,
+  host: stringSchema,
+  /** The command in the process list, such as Query, Sleep or Killed. */
+  command: stringSchema,
+  state: stringSchema,
+  /** The time for which the statement has been running or the session has been idle. */
+  seconds: countSchema,
+  /** The start of the open InnoDB transaction, in Unix seconds. */
+  transactionStartedAt: (0, import_valibot2.optional)(countSchema),
+  /** The age of the transaction or statement. Absent if the session is idle and blocks no other. */
+  ageSeconds: (0, import_valibot2.optional)(countSchema),
+  digest: (0, import_valibot2.optional)(stringSchema),
+  /** The start of the running statement or, in an idle transaction, of the last one. It contains literals. */
+  statement: (0, import_valibot2.optional)(stringSchema),
+  /** The lock that the session is waiting for, as a noun phrase without literals. */
+  waitsFor: (0, import_valibot2.optional)(stringSchema),
+  /** The ID of the session that it is waiting for. If there are several, the oldest. */
+  blockedBy: (0, import_valibot2.optional)(countSchema),
+  /** The level in the tree of lock waits. A session follows its blocker in the list. */
+  depth: countSchema,
+  /** The session belongs to Porpoise, replication or the server, and is never killed. */
+  isProtected: booleanSchema
+});
+var SESSION_LIST_SCHEMA = objectSchema({
+  /** When mysqld started, in Unix seconds. The IDs are valid only for this run. */
+  serverStartedAt: countSchema,
+  /** All client sessions, and the protected sessions that take part in a lock wait. */
+  sessions: listSchema(SESSION_SCHEMA),
+  /** False if performance_schema is off, so that digests and lock waits are unknown. */
+  hasPerformanceSchema: booleanSchema
+});
+var SESSION_FILTER_SCHEMA = objectSchema({
+  account: (0, import_valibot2.optional)(stringSchema),
+  digestPrefix: (0, import_valibot2.optional)(stringSchema),
+  minAgeSeconds: (0, import_valibot2.optional)(countSchema)
+});
+var KILL_REQUEST_SCHEMA = objectSchema({
+  serverStartedAt: countSchema,
+  /** The previewed sessions. */
+  ids: listSchema(countSchema),
+  /** Checked again, because a pooled connection may have moved on to other work since the preview. */
+  filter: SESSION_FILTER_SCHEMA
+});
+var KILL_RESPONSE_SCHEMA = objectSchema({ killed: listSchema(countSchema) });
+var ROOT_BLOCKER_SCHEMA = objectSchema({
+  /** The number of client sessions that wait for it, directly or behind others. */
+  waiting: countSchema,
+  /** Names the lock and its holder. */
+  description: stringSchema,
+  /** Absent if the holder is unknown, protected or already killed. */
+  killableId: (0, import_valibot2.optional)(countSchema)
+});
 
 // api/wire/site.ts
 var DEMOTION_NOTICE_SCHEMA = objectSchema({ epoch: countSchema, writer: uuidSchema });
@@ -755,6 +856,12 @@ var SITE_STATUS_SCHEMA = objectSchema({
   hasApplierError: (0, import_valibot2.optional)(booleanSchema),
   /** That transaction's GTID, if known. */
   failedGtid: (0, import_valibot2.optional)(gtidSetSchema),
+  /** The problem is that the source has purged binary logs that this cluster needs. Since 0.6.0. */
+  isSourcePurged: (0, import_valibot2.optional)(booleanSchema),
+  /** The session whose lock replication is waiting for. Since 0.6.0. */
+  blocker: (0, import_valibot2.optional)(ROOT_BLOCKER_SCHEMA),
+  /** The leader rejects clients, because their locks delayed a promotion. Since 0.6.0. */
+  rejectsClients: (0, import_valibot2.optional)(booleanSchema),
   /** Transactions that the source is known to have and this cluster lacks. */
   missingGtids: (0, import_valibot2.optional)(gtidSetSchema),
   /** How long this leader has observed nothing arriving through the link. */
@@ -883,6 +990,13 @@ var CLUSTER_INTENT_SCHEMA = objectSchema({
   ),
   /** The cluster's IDs before quorum recoveries, oldest first. */
   formerClusterIds: listSchema(uuidSchema),
+  /**
+   * The ID that a data swap gives the cluster if it commits. It is sent with `stopped`. A later intent that does
+   * not name this ID revokes it. Since 0.6.0.
+   */
+  pendingClusterId: (0, import_valibot2.optional)(uuidSchema),
+  /** The pending IDs that were never committed, oldest first. Each agent maintains this list on its volume. */
+  revokedClusterIds: (0, import_valibot2.optional)(listSchema(uuidSchema)),
   /** True once the controller has seen the cluster with a primary: never bootstrap it again. */
   initialised: booleanSchema,
   timing: TIMING,
@@ -927,6 +1041,12 @@ var CLUSTER_INTENT_SCHEMA = objectSchema({
   keyRotation: (0, import_valibot2.optional)(nameSchema),
   /** The instances whose mysqld must stay stopped while their pods run. */
   fenced: (0, import_valibot2.optional)(listSchema(FENCED_INSTANCE)),
+  /** The instances that are being rebuilt. On an empty volume, they clone instead of replaying binary logs. */
+  rebuilding: (0, import_valibot2.optional)(listSchema(nameSchema)),
+  /** For an instance that replaces a corrupt member: the verified instance that it must clone. */
+  donors: (0, import_valibot2.optional)(mapSchema(nameSchema)),
+  /** The page at which a member's last backup failed verification, by the member's server UUID. */
+  suspectPages: (0, import_valibot2.optional)(mapSchema(SUSPECT_PAGE_SCHEMA)),
   /**
    * Publishes EndpointSlices for both IPv4 and IPv6, because a Service is dual-stack or does not use the
    * pods' primary address family.
@@ -963,6 +1083,8 @@ var JOB_PROGRESS_SCHEMA = objectSchema({
   bytesPerSecond: amount,
   /** The current item, such as "table 3 of 17, shop.orders". */
   part: (0, import_valibot2.optional)(truncatedStringSchema(160)),
+  /** Why a request to the store is being retried, such as "no response". */
+  storeProblem: (0, import_valibot2.optional)(truncatedStringSchema(40)),
   /** When the Job last made progress, in milliseconds since the epoch. Older releases omit this. */
   advancedAtMs: (0, import_valibot2.optional)(amount)
 });
@@ -1028,63 +1150,6 @@ var MEMORY_SUSPECT_SCHEMA = objectSchema({
   statement: (0, import_valibot2.optional)(stringSchema)
 });
 
-// api/wire/sessions.ts
-var SESSION_SCHEMA = objectSchema({
-  /** The connection ID. IDs are per instance, and restart with mysqld. */
-  id: countSchema,
-  user: stringSchema,
-  host: stringSchema,
-  /** The command in the process list, such as Query, Sleep or Killed. */
-  command: stringSchema,
-  state: stringSchema,
-  /** The time for which the statement has been running or the session has been idle. */
-  seconds: countSchema,
-  /** The start of the open InnoDB transaction, in Unix seconds. */
-  transactionStartedAt: (0, import_valibot2.optional)(countSchema),
-  /** The age of the transaction or statement. Absent if the session is idle and blocks no other. */
-  ageSeconds: (0, import_valibot2.optional)(countSchema),
-  digest: (0, import_valibot2.optional)(stringSchema),
-  /** The start of the running statement or, in an idle transaction, of the last one. It contains literals. */
-  statement: (0, import_valibot2.optional)(stringSchema),
-  /** The lock that the session is waiting for, as a noun phrase without literals. */
-  waitsFor: (0, import_valibot2.optional)(stringSchema),
-  /** The ID of the session that it is waiting for. If there are several, the oldest. */
-  blockedBy: (0, import_valibot2.optional)(countSchema),
-  /** The level in the tree of lock waits. A session follows its blocker in the list. */
-  depth: countSchema,
-  /** The session belongs to Porpoise, replication or the server, and is never killed. */
-  isProtected: booleanSchema
-});
-var SESSION_LIST_SCHEMA = objectSchema({
-  /** When mysqld started, in Unix seconds. The IDs are valid only for this run. */
-  serverStartedAt: countSchema,
-  /** All client sessions, and the protected sessions that take part in a lock wait. */
-  sessions: listSchema(SESSION_SCHEMA),
-  /** False if performance_schema is off, so that digests and lock waits are unknown. */
-  hasPerformanceSchema: booleanSchema
-});
-var SESSION_FILTER_SCHEMA = objectSchema({
-  account: (0, import_valibot2.optional)(stringSchema),
-  digestPrefix: (0, import_valibot2.optional)(stringSchema),
-  minAgeSeconds: (0, import_valibot2.optional)(countSchema)
-});
-var KILL_REQUEST_SCHEMA = objectSchema({
-  serverStartedAt: countSchema,
-  /** The previewed sessions. */
-  ids: listSchema(countSchema),
-  /** Checked again, because a pooled connection may have moved on to other work since the preview. */
-  filter: SESSION_FILTER_SCHEMA
-});
-var KILL_RESPONSE_SCHEMA = objectSchema({ killed: listSchema(countSchema) });
-var ROOT_BLOCKER_SCHEMA = objectSchema({
-  /** The number of client sessions that wait for it, directly or behind others. */
-  waiting: countSchema,
-  /** Names the lock and its holder. */
-  description: stringSchema,
-  /** Absent if the holder is unknown, protected or already killed. */
-  killableId: (0, import_valibot2.optional)(countSchema)
-});
-
 // api/wire/memberStatus.ts
 var TABLE_SAMPLE = objectSchema({ count: numberSchema, examples: listSchema(stringSchema) });
 var UNWRITABLE_TABLES = objectSchema({
@@ -1106,6 +1171,10 @@ var TABLESPACE_ENCRYPTION = objectSchema({
 var KEYRING_STATUS = objectSchema({
   /** The fingerprint of the user's key, equal on every member. Absent until the keyring has been opened. */
   closedBy: (0, import_valibot2.optional)(stringSchema),
+  /** When that key replaced another one (RFC 3339). Agents up to 0.5.0 omit this and the next field. */
+  keyChangedAt: (0, import_valibot2.optional)(stringSchema),
+  /** The key looks like text that a program wrote by accident. */
+  hasSuspectKey: trueOrAbsentSchema,
   /**
    * The last request for a master key rotation that the member received, identified by its time (RFC 3339).
    */
@@ -1174,6 +1243,8 @@ var MEMBER_CLONE_STATUS = objectSchema({
   copiedBytes: (0, import_valibot2.optional)(numberSchema),
   /** MySQL's estimate, which grows with each stage. */
   totalBytes: (0, import_valibot2.optional)(numberSchema),
+  /** The recent rate. Agents up to 0.5.0 omit this. */
+  bytesPerSecond: (0, import_valibot2.optional)(numberSchema),
   remainingSeconds: (0, import_valibot2.optional)(numberSchema)
 });
 var MEMBER_STATUS_SCHEMA = objectSchema({
@@ -1192,6 +1263,9 @@ var MEMBER_STATUS_SCHEMA = objectSchema({
    * The ids that the cluster had before recoveries from quorum loss, oldest first. Absent if there are none.
    */
   formerClusterIds: (0, import_valibot2.optional)(listSchema(stringSchema)),
+  /** These two come from the intent that is stored on the volume. Since 0.6.0. */
+  pendingClusterId: (0, import_valibot2.optional)(stringSchema),
+  revokedClusterIds: (0, import_valibot2.optional)(listSchema(stringSchema)),
   /** A role that a later release adds is read as "unknown". */
   role: (0, import_valibot8.fallback)(enumSchema("primary", "replica", "learner", "witness", "unknown"), "unknown"),
   term: numberSchema,
@@ -1223,6 +1297,8 @@ var MEMBER_STATUS_SCHEMA = objectSchema({
     objectSchema({
       /** The instances that accept writes, as far as this member knows. */
       writers: listSchema(stringSchema),
+      /** The group is in multi-primary mode, or has not finished leaving it. Older agents omit this. */
+      isMultiPrimary: (0, import_valibot2.optional)(booleanSchema),
       /** The number of transactions queued for certification on this member. */
       certifying: numberSchema,
       /** The number of certification conflicts since this member joined. */
@@ -1296,6 +1372,21 @@ var MEMBER_STATUS_SCHEMA = objectSchema({
   corruption: (0, import_valibot2.optional)(CORRUPTION_SCHEMA),
   /** GTIDs that make this member diverged; empty when it is not. */
   errant: stringSchema,
+  /** GTIDs that are known to have changed no data, such as FLUSH. Agents up to 0.5.0 omit this. */
+  harmless: (0, import_valibot2.optional)(stringSchema),
+  /**
+   * MySQL's error, from when the applier stops until it gets past the transaction that failed. Agents up to
+   * 0.5.0 report it only in `phase`.
+   */
+  applierError: (0, import_valibot2.optional)(stringSchema),
+  /** The member has lost transactions that it acknowledged (protocol.md, Abstaining). Since 0.6.0. */
+  abstains: trueOrAbsentSchema,
+  /** The last terms that the member won, received in and has the barrier of, which abstainers vote by. Since 0.6.0. */
+  lastTerms: (0, import_valibot2.optional)(objectSchema({ won: numberSchema, received: numberSchema, barrier: numberSchema })),
+  /** For how long this agent has paused clients in stalls that it rode out as the primary. Since 0.6.0. */
+  suspendedMs: (0, import_valibot2.optional)(numberSchema),
+  /** The agent supports POST /v1/rebuild (rebuild.ts). Group members and agents up to 0.5.0 do not. */
+  rebuildsInPlace: trueOrAbsentSchema,
   /** The number of voters, how many of them an election needs, and how many are reachable. */
   quorum: (0, import_valibot2.optional)(objectSchema({ voters: numberSchema, needed: numberSchema, alive: numberSchema })),
   lastFailover: (0, import_valibot2.optional)(FAILOVER_RECORD),
@@ -1326,6 +1417,8 @@ var MEMBER_STATUS_SCHEMA = objectSchema({
   diskProbe: (0, import_valibot2.optional)(DISK_PROBE_SCHEMA),
   /** On a writable primary. Older agents omit this. */
   writeProbe: (0, import_valibot2.optional)(WRITE_PROBE_SCHEMA),
+  /** Agents up to 0.5.0 omit this, so their clones keep the lowest limit. */
+  load: (0, import_valibot2.optional)(MEMBER_LOAD_SCHEMA),
   /** The last unexpected exit of mysqld, with its last errors. Older releases omit this. */
   lastEnd: (0, import_valibot2.optional)(
     objectSchema({
@@ -1400,7 +1493,9 @@ var PUBLISHED_ENDPOINT = objectSchema({
   instance: nameSchema,
   pod: nameSchema,
   ip: nameSchema,
-  node: (0, import_valibot2.optional)(stringSchema)
+  node: (0, import_valibot2.optional)(stringSchema),
+  /** Absent for pods that were created before 0.6.0. */
+  podUid: (0, import_valibot2.optional)(stringSchema)
 });
 var PUBLISH_REQUEST_SCHEMA = objectSchema({
   /**
@@ -1420,6 +1515,14 @@ var PUBLISH_REQUEST_SCHEMA = objectSchema({
 });
 var PRIMARY_ADDRESSES_SCHEMA = objectSchema({
   addresses: boundedListSchema(nameSchema, 2 * MAX_ENDPOINTS)
+});
+
+// api/wire/rebuild.ts
+var IN_PLACE_REBUILD_REQUEST_SCHEMA = objectSchema({
+  /** Identifies the data to replace. A clone assigns a new server UUID, so a repeated request is harmless. */
+  serverUuid: stringSchema,
+  /** The errant GTIDs whose loss the user has accepted. The agent refuses if it has others. */
+  errant: gtidSetSchema
 });
 
 // api/wire/recordAnnotation.ts
@@ -1479,7 +1582,11 @@ var QUORUM_RECOVERY_PLAN_SCHEMA = objectSchema({
   reachable: listSchema(stringSchema),
   missing: listSchema(stringSchema),
   /** Names what may be lost, in one sentence. */
-  mayBeLost: stringSchema
+  mayBeLost: stringSchema,
+  /** The recovery discards nothing, so it needs no consent. Agents up to 0.5.0 omit this. */
+  lossless: trueOrAbsentSchema,
+  /** The survivor has corrupt data, so the plan of an intact member is preferred. Since 0.6.0. */
+  corrupt: trueOrAbsentSchema
 });
 var QUORUM_RECOVERY_RESULT_SCHEMA = objectSchema({ clusterId: stringSchema });
 var RECOVERY_PLAN_TTL_MS = 10 * 6e4;
@@ -1504,7 +1611,7 @@ var IN_PLACE_RESTORE_REQUEST_SCHEMA = (0, import_valibot2.variant)(
 var IN_PLACE_RESTORE_RESPONSE_SCHEMA = objectSchema({
   /** False while the agent is restarting for the swap. Its status then reports the new cluster ID. */
   done: booleanSchema,
-  /** After a swap, the current accounts are applied to the new data (earlierReleases.ts). */
+  /** After a swap, the current accounts are applied to the new data. Controllers up to 0.5.0 expect this. */
   keepsAccounts: trueOrAbsentSchema
 });
 
@@ -1724,7 +1831,11 @@ var HEALTH = objectSchema({
   ),
   address: stringSchema,
   /** The pod's node. Agents of earlier releases omit it. */
-  node: (0, import_valibot2.optional)(stringSchema)
+  node: (0, import_valibot2.optional)(stringSchema),
+  /** Absent for pods that were created before 0.6.0. */
+  podUid: (0, import_valibot2.optional)(stringSchema),
+  /** The applier cannot get past a transaction, so the member could not open as the primary. Since 0.6.0. */
+  isApplierStopped: (0, import_valibot2.optional)(booleanSchema)
 });
 var SWITCHOVER_PREPARATION = objectSchema({
   to: memberId,
@@ -1801,7 +1912,10 @@ var RAFT_MESSAGE_SCHEMAS = {
      * does not know whether it has received it checks and replies immediately.
      */
     marker: (0, import_valibot2.optional)(gtidSetSchema),
+    /** This includes `harmless`, which agents before 0.6.0 must not take for errant. */
     electedSet: gtidSetSchema,
+    /** The GTIDs that are known to have changed no data (agent/raft/core/harmless.ts). */
+    harmless: (0, import_valibot2.optional)(gtidSetSchema),
     serverUuid: stringSchema,
     /**
      * Empty if the recipient already has them (serverUuids.ts). The list is unbounded, because each
@@ -1831,6 +1945,8 @@ var RAFT_MESSAGE_SCHEMAS = {
     canSuspend: (0, import_valibot2.optional)(booleanSchema),
     /** The leader's lease has expired, so a newer leader may exist. */
     isSuspended: (0, import_valibot2.optional)(booleanSchema),
+    /** The leader is giving up its role because it stalled repeatedly (agent/raft/core/repeatedStalls.ts). */
+    isYielding: (0, import_valibot2.optional)(booleanSchema),
     /** The leader's data is corrupt, so it is a donor only as a last resort (agent/raft/core/corruption.ts). */
     isCorrupt: (0, import_valibot2.optional)(booleanSchema)
   }),
@@ -1870,6 +1986,10 @@ var RAFT_MESSAGE_SCHEMAS = {
     health: HEALTH,
     /** The follower has executed the elected set and could take over (agent/raft/core/laggingLeader.ts). */
     canOpen: (0, import_valibot2.optional)(booleanSchema),
+    /** The harmless GTIDs that the heartbeat did not list. */
+    harmless: (0, import_valibot2.optional)(gtidSetSchema),
+    /** How much of its stall budget the follower has used (agent/raft/core/repeatedStalls.ts). */
+    stalledMs: (0, import_valibot2.optional)(numberSchema),
     /** The follower's data is corrupt (agent/raft/core/corruption.ts). */
     isCorrupt: (0, import_valibot2.optional)(booleanSchema)
   }),
@@ -1898,7 +2018,9 @@ var RAFT_MESSAGE_SCHEMAS = {
      * If present, the sender has voted for the recipient in the next term, provided that it has these
      * transactions.
      */
-    votedIf: (0, import_valibot2.optional)(gtidSetSchema)
+    votedIf: (0, import_valibot2.optional)(gtidSetSchema),
+    /** As in the heartbeat, which may arrive later. */
+    isYielding: (0, import_valibot2.optional)(booleanSchema)
   }),
   /** A follower that abstains asks the leader for a marker. */
   markerRequest: objectSchema({
@@ -1930,6 +2052,8 @@ var RAFT_MESSAGE_SCHEMAS = {
   CHECKSUM_REQUEST_SCHEMA,
   CHECKSUM_RESPONSE_SCHEMA,
   CLUSTER_INTENT_SCHEMA,
+  COPY_CORRUPTION_SCHEMA,
+  CORRUPTION_RECORD_SCHEMA,
   CORRUPTION_SCHEMA,
   DEMOTION_NOTICE_SCHEMA,
   DESIRED_ACCOUNTS_SCHEMA,
@@ -1940,6 +2064,7 @@ var RAFT_MESSAGE_SCHEMAS = {
   EXTERNAL_SERVER_STATE_SCHEMA,
   GROUP_MEMBER_REPORT_SCHEMA,
   INTENT_RESPONSE_SCHEMA,
+  IN_PLACE_REBUILD_REQUEST_SCHEMA,
   IN_PLACE_RESTORE_REQUEST_SCHEMA,
   IN_PLACE_RESTORE_RESPONSE_SCHEMA,
   JOB_PROGRESS_SCHEMA,
@@ -1947,6 +2072,7 @@ var RAFT_MESSAGE_SCHEMAS = {
   KILL_RESPONSE_SCHEMA,
   LINK_FEED_STATUS_SCHEMA,
   LINK_QUERY_SCHEMA,
+  MEMBER_LOAD_SCHEMA,
   MEMBER_STATUS_SCHEMA,
   MEMORY_SUSPECT_SCHEMA,
   PASSWORDS_REQUEST_SCHEMA,
@@ -1957,7 +2083,7 @@ var RAFT_MESSAGE_SCHEMAS = {
   QUORUM_RECOVERY_PLAN_SCHEMA,
   QUORUM_RECOVERY_REQUEST_SCHEMA,
   QUORUM_RECOVERY_RESULT_SCHEMA,
-  RAFT_MESSAGES,
+  RAFT_MESSAGE_SCHEMAS,
   RECORD_ANNOTATION_SCHEMA,
   REMOTE_PRIMARY_STATE_SCHEMA,
   ROOT_BLOCKER_SCHEMA,
@@ -1967,6 +2093,7 @@ var RAFT_MESSAGE_SCHEMAS = {
   SOURCE_CLUSTER_INTENT_SCHEMA,
   SOURCE_WRITE_SCHEMA,
   STATEMENT_EXAMPLE_SCHEMA,
+  SUSPECT_PAGE_SCHEMA,
   SWITCHOVER_REQUEST_SCHEMA,
   SWITCHOVER_RESPONSE_SCHEMA,
   TOP_STATEMENTS_SCHEMA,
@@ -1978,5 +2105,5 @@ var RAFT_MESSAGE_SCHEMAS = {
   WRITER_ROLE_REQUEST_SCHEMA,
   WRITER_ROLE_RESPONSE_SCHEMA,
   WRITE_PROBE_SCHEMA,
-  messageIn
+  parseWireMessage
 });
