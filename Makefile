@@ -14,7 +14,7 @@ $(DEPS): package-lock.json
 
 COMMON_TARGETS := quickstart|help-all|sandbox-shell|sandbox-down|check|test|test-unit|test-feature
 # Help is built from "##@ Section" lines and "target: ## description ## variables" lines.
-LIST_TARGETS = awk -F ' \#\# ' '/^\#\#@ Aliases/ { exit } /^\#\#@ / { printf "\n%s:\n", substr($$0, 5) } \
+LIST_TARGETS = awk -F ' \#\# ' '/^\#\#@ / { printf "\n%s:\n", substr($$0, 5) } \
 	/^[a-z0-9-]+:/ { sub(/:.*/, "", $$1); printf "  make %-21s %s\n", $$1, $$2; if ($$3) printf "%31s%s\n", "", $$3 }' \
 	$(MAKEFILE_LIST)
 
@@ -179,7 +179,7 @@ test-proxy-faults: $(DEPS) ## Inject member and proxy faults, with eight client 
 	@N=$(N) SEED=$(SEED) FROM=$(FROM) FAULT=$(FAULT) PROXY=$(PROXY) TOPOLOGY=$(TOPOLOGY) $(TSX) test/faults/proxy/main.ts
 
 test-sweep: $(DEPS) ## Check that no MySQL option that admission accepts can stop a cluster ## N=groups SEED= ONLY=option,option SWEEP_MODE=online MINUTES=4 RESUME=1
-	@SEED=$(SEED) N=$(N) ONLY=$(ONLY) SWEEP_MODE=$(SWEEP_MODE) WAY=$(WAY) GROUP=$(GROUP) MINUTES=$(MINUTES) RESUME=$(RESUME) $(TSX) test/faults/options/main.ts
+	@SEED=$(SEED) N=$(N) ONLY=$(ONLY) SWEEP_MODE=$(SWEEP_MODE) GROUP=$(GROUP) MINUTES=$(MINUTES) RESUME=$(RESUME) $(TSX) test/faults/options/main.ts
 
 test-statements: $(DEPS) ## Test how one client's large commits and long locks affect other clients ## MB=300 (commit size) MBIT=100 (link speed) HOLD_S=15 (lock time) ONLY=name,name
 	@$(TSX) test/faults/statements/main.ts
@@ -194,9 +194,6 @@ bench-failover-quick: $(DEPS) ## Kill the primary repeatedly under 8 writers and
 
 bench-ready-time: $(DEPS) ## Measure the time from kubectl apply to Ready ## N=3
 	@N=$(N) $(TSX) test/bench/timeToReady.ts
-
-bench-quiet: $(DEPS) ## Measure the false failovers, CPU and memory of an idle cluster ## MINUTES=30
-	@MINUTES=$(MINUTES) $(TSX) test/bench/idleCluster.ts
 
 bench-soak: $(DEPS) ## Write under CPU pressure, count false failovers and verify every row on every instance ## MINUTES=120 CPU=90 (percent)
 	@$(TSX) test/bench/soak/main.ts
@@ -259,48 +256,11 @@ bench-migration-speed: $(DEPS) ## Compare a migration's speed with mysqldump, my
 bench-import: $(DEPS) ## Compare kubectl porpoise import with piping the same dump into mysql ## MIB=1024 ROUNDS=3 DEPLOYED=1 (use the running operator)
 	@$(TSX) test/bench/import.ts
 
-bench-warm-cache: $(DEPS) ## Count a new primary's disk reads with and without the former primary's page list (no sandbox) ## N=1
-	@$(TSX) test/bench/warmCache/main.ts
-
 bench-logs: $(DEPS) ## Measure the overhead of each MySQL log and of reading 10,000 digests (no sandbox) ## ROUNDS=20 MS=2000
 	@ROUNDS=$(ROUNDS) MS=$(MS) $(TSX) test/bench/logs.ts
 
 bench-exporter: $(DEPS) ## Measure the cost of a Prometheus scrape on the primary (no sandbox) ## TABLES=10000 USERS=500 SCRAPES=20 ROUNDS=4 MS=15000
-	@TABLES=$(TABLES) USERS=$(USERS) SCRAPES=$(SCRAPES) LOOKS=$(LOOKS) ROUNDS=$(ROUNDS) MS=$(MS) $(TSX) test/bench/exporter.ts
+	@TABLES=$(TABLES) USERS=$(USERS) SCRAPES=$(SCRAPES) ROUNDS=$(ROUNDS) MS=$(MS) $(TSX) test/bench/exporter.ts
 
 bench-day: $(DEPS) ## Measure a three-instance cluster's daily logs, metric series and monitoring CPU (no sandbox) ## WRITES=50 ROUNDS=4 MS=30000
 	@WRITES=$(WRITES) ROUNDS=$(ROUNDS) MS=$(MS) $(TSX) test/bench/dailyMonitoringVolume.ts
-
-##@ Aliases
-# Earlier releases used these names. They keep working, but help does not list them.
-
-sandbox: sandbox-up ## Alias
-status: sandbox-status ## Alias
-shell: sandbox-shell ## Alias
-mysql: sandbox-mysql ## Alias
-fault: sandbox-fault ## Alias
-unit: test-unit ## Alias
-long: test-long ## Alias
-process: test-process ## Alias
-series: test-series ## Alias
-e2e: test-e2e ## Alias
-changes: test-changes ## Alias
-installation: test-installation ## Alias
-upgrade: test-upgrade ## Alias
-console-test: test-console ## Alias
-dashboards: test-dashboards ## Alias
-sim: test-sim ## Alias
-fuzz: test-fuzz ## Alias
-faults: test-faults ## Alias
-backup-faults: test-backup-faults ## Alias
-proxy-faults: test-proxy-faults ## Alias
-sweep: test-sweep ## Alias
-statements: test-statements ## Alias
-arm64: test-arm64 ## Alias
-failover: bench-failover-quick ## Alias
-ready-time: bench-ready-time ## Alias
-quiet: bench-quiet ## Alias
-soak: bench-soak ## Alias
-many-users: bench-many-users ## Alias
-applications: bench-applications ## Alias
-applications-move: bench-migration ## Alias

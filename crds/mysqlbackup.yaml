@@ -67,9 +67,6 @@ spec:
                 - rule: has(self.store) == has(oldSelf.store) && (!has(self.store) || self.store == oldSelf.store)
                   fieldPath: .store
                   message: "spec.store: cannot be changed after creation. Create a new MySQLBackup."
-                - rule: has(self.path) == has(oldSelf.path) && (!has(self.path) || self.path == oldSelf.path)
-                  fieldPath: .path
-                  message: "spec.path: cannot be changed after creation. Create a new MySQLBackup."
                 - rule: self.method == oldSelf.method
                   fieldPath: .method
                   message: "spec.method: cannot be changed after creation. Create a new MySQLBackup."
@@ -119,17 +116,6 @@ spec:
                   maxLength: 63
                   description: >-
                     Name of a store in the cluster's spec.backup.stores. Defaults to the first store. Immutable.
-                path:
-                  type: string
-                  minLength: 1
-                  maxLength: 512
-                  description: >-
-                    Not supported yet: admission rejects it. The path is always derived from the cluster and backup
-                    IDs, and is shown in status.path. Immutable.
-                  x-kubernetes-validations:
-                    - rule: self.matches('^[A-Za-z0-9_=.-]+(/[A-Za-z0-9_=.-]+)*$') && !self.matches('(^|/)[.][.]?(/|$)')
-                      messageExpression: >-
-                        'spec.path: must be a relative path; got ' + self + '. Use a value such as shop/2026/monday.'
                 method:
                   type: string
                   enum: [clone, dump, snapshot]

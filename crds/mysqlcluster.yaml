@@ -12,8 +12,6 @@
 # Fields inside lists have no schema defaults, because a client that replaces a whole list would report a permanent
 # diff. api/kinds/mysqlcluster.ts applies those defaults.
 #
-# Admission rejects fields that are not implemented yet; none is silently ignored.
-#
 # Only this kind may be in the category "mysql", which is also its short name. kubectl resolves categories first, so
 # with a second kind in the category, `kubectl get mysql shop` would look for shop in both kinds.
 apiVersion: apiextensions.k8s.io/v1
@@ -2764,12 +2762,6 @@ spec:
                         type: string,
                         enum: [json, text],
                         description: "Log format. json writes one object per line. text prefixes each line with the log's name. Defaults to json if slow, general or audit is enabled.",
-                      }
-                    resources:
-                      {
-                        type: object,
-                        description: "Do not set this field. Admission rejects any request or limit in it, because no separate container collects the logs.",
-                        properties: *partResources,
                       }
                 networkPolicy:
                   type: object

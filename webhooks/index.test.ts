@@ -89,11 +89,10 @@ test("allows a two-instance cluster and returns advice as a warning", async () =
 });
 
 test("denies an invalid cluster with status 422 and the rule's message", async () => {
-  expect(await create({ logs: { resources: { limits: { cpu: "1" } } } })).toMatchObject({
+  expect(await create({ config: { log_bin: false } })).toMatchObject({
     allowed: false,
     statusCode: 422,
-    statusMessage:
-      'spec.logs.resources: has no effect, because there is no logging sidecar; got {"limits":{"cpu":"1"}}. Remove it.',
+    statusMessage: expect.stringMatching(/^spec\.config\.log_bin: /),
   });
 });
 

@@ -55,20 +55,14 @@ export class AdmissionMetrics {
       labelNames: ["kind", "severity"],
       registers,
     });
-    const name = "porpoise_webhook_served_certificate_expiration_timestamp_seconds";
-    const gauges = {
-      [name]: "Unix time at which the webhook certificate served by this process expires",
-      porpoise_webhook_served_certificate_end_seconds: `Former name of ${name}`,
-    };
-    for (const [gaugeName, help] of Object.entries(gauges))
-      new Gauge({
-        name: gaugeName,
-        help,
-        registers,
-        collect() {
-          this.set(getCertificateExpiry());
-        },
-      });
+    new Gauge({
+      name: "porpoise_webhook_served_certificate_expiration_timestamp_seconds",
+      help: "Unix time at which the webhook certificate served by this process expires",
+      registers,
+      collect() {
+        this.set(getCertificateExpiry());
+      },
+    });
   }
 
   /** Counts every webhook request that the server receives from now on. */

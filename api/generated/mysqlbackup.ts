@@ -8,8 +8,6 @@ export interface MySQLBackupSpec {
   readonly clusterNamespace?: string;
   /** Name of a store in the cluster's spec.backup.stores. Defaults to the first store. Immutable. */
   readonly store?: string;
-  /** Not supported yet: admission rejects it. The path is always derived from the cluster and backup IDs, and is shown in status.path. Immutable. */
-  readonly path?: string;
   /** Backup method. clone takes a physical backup of the whole server and verifies it by starting MySQL on it. dump takes a logical backup (SQL statements per database) that any MySQL server can load. snapshot takes and verifies a VolumeSnapshot of a replica's volume, and falls back to clone if the storage cannot snapshot a volume in use. Immutable. Default: "clone". */
   readonly method?: "clone" | "dump" | "snapshot";
   /** Type of a backup with method clone. full, the default, stores all data. differential stores only the pages that differ from the last full backup, and takes a full backup if there is no usable one. auto also takes a full backup when the last one is older than fullEvery, or when the latest differential backup exceeded half its size. Immutable. */

@@ -1209,12 +1209,6 @@ export interface MySQLClusterSpecLogsSlow {
   readonly over?: string;
 }
 
-export type MySQLClusterSpecLogsResourcesRequests = MySQLClusterSpecWitnessResourcesRequests;
-
-export type MySQLClusterSpecLogsResourcesLimits = MySQLClusterSpecWitnessResourcesRequests;
-
-export type MySQLClusterSpecLogsResources = MySQLClusterSpecWitnessResources;
-
 /** MySQL logs that the pods write to standard output, in addition to Porpoise's own log, and the size of the binary logs. */
 export interface MySQLClusterSpecLogs {
   /** The binary logs on each instance's data volume. */
@@ -1231,8 +1225,6 @@ export interface MySQLClusterSpecLogs {
   readonly values?: boolean;
   /** Log format. json writes one object per line. text prefixes each line with the log's name. Defaults to json if slow, general or audit is enabled. */
   readonly format?: "json" | "text";
-  /** Do not set this field. Admission rejects any request or limit in it, because no separate container collects the logs. */
-  readonly resources?: MySQLClusterSpecWitnessResources;
 }
 
 export interface MySQLClusterSpecNetworkPolicyClientsItem {

@@ -31,7 +31,6 @@ export const CONDITION_REASONS = {
     "SecretIncomplete",
     "NotPublished",
     "OneZone",
-    "Fenced",
     "ReadOnly",
     "Stopped",
     "Restarting",
@@ -60,16 +59,7 @@ export const CONDITION_REASONS = {
   Recoverable: ["NoStore", "ArchiveGap", "ArchiveBehind", "BackupOverdue", "BackupFailed"],
   TLSValid: ["Expiring", "Expired", "SecretMissing", "SecretInvalid", "IssuerFailed", "CertificateMismatch"],
   Supported: ["VersionEnding", "VersionEnded"],
-  Reconciling: [
-    "Creating",
-    "Scaling",
-    "Updating",
-    "Growing",
-    "Restoring",
-    "Promoting",
-    "FinalBackup",
-    "FinalArchive",
-  ],
+  Reconciling: ["Creating", "Scaling", "Updating", "Growing", "Restoring", "FinalBackup", "FinalArchive"],
   Stalled: [
     "Refused",
     "NameTaken",
@@ -134,15 +124,7 @@ export const CONDITIONS_BY_KIND = {
   MySQLOperation: ["Complete", "Failed"],
 } as const satisfies Record<string, readonly ConditionType[]>;
 
-/**
- * Reasons reserved for future use. The compiler rejects code that reports them while they are in this list.
- */
-export const RESERVED_CONDITION_REASONS = ["Fenced", "Promoting"] as const;
-
-type AbnormalReason = Exclude<
-  (typeof CONDITION_REASONS)[ConditionType][number],
-  (typeof RESERVED_CONDITION_REASONS)[number]
->;
+type AbnormalReason = (typeof CONDITION_REASONS)[ConditionType][number];
 
 /** Kubernetes requires a reason even when a condition is in its normal state. */
 export const HEALTHY_REASON = "AsExpected";

@@ -1,6 +1,6 @@
 /**
  * The reasons of the Kubernetes events that Porpoise emits, each with its type. A Warning needs an
- * administrator's attention. Some reasons are reserved for future features and are never emitted.
+ * administrator's attention.
  */
 
 export const EVENT_TYPE_BY_REASON = {
@@ -29,20 +29,16 @@ export const EVENT_TYPE_BY_REASON = {
   TransactionsDiscarded: "Warning",
   Restarted: "Normal",
   ConfigApplied: "Normal",
-  ConfigUndone: "Warning",
   VolumeGrown: "Normal",
   DataCorrupt: "Warning",
   DiskFilling: "Warning",
   VolumeDeleted: "Warning",
-  Upgraded: "Normal",
   CertificateRenewed: "Normal",
   PasswordsRotated: "Normal",
   Stopped: "Normal",
   Started: "Normal",
   BackupPassedOver: "Warning",
   RestoreWarning: "Warning",
-  Promoted: "Normal",
-  Demoted: "Normal",
   WrittenAfterCutover: "Warning",
   ArchiveGap: "Warning",
   ArchiveWhole: "Normal",
@@ -54,8 +50,6 @@ export const EVENT_TYPE_BY_REASON = {
   CopyDetected: "Warning",
   Refused: "Warning",
   // Accounts and databases.
-  Granted: "Normal",
-  Revoked: "Normal",
   Dropped: "Normal",
   // One-off actions: backups, restores, operations and scheduled runs.
   Queued: "Normal",

@@ -21,29 +21,6 @@ export type MySQLOperation = PorpoiseResource<
 
 export type OperationType = MySQLOperationSpec["type"];
 
-/** The operation types that this release implements. Admission rejects the others. */
-export const SUPPORTED_OPERATION_TYPES = [
-  "switchover",
-  "restart",
-  "rebuild",
-  "stop",
-  "start",
-  "rotate",
-  "reconfigure",
-  "upgrade",
-  "fence",
-  "unfence",
-  "failover",
-  "verify",
-  "promote",
-  "skip",
-] as const;
-export type SupportedOperationType = (typeof SUPPORTED_OPERATION_TYPES)[number];
-
-export function isSupportedOperationType(type: OperationType): type is SupportedOperationType {
-  return (SUPPORTED_OPERATION_TYPES as readonly string[]).includes(type);
-}
-
 /** Returns undefined unless the operation is an automatic replacement. */
 export function getReplacedInstanceName({ metadata, spec }: MySQLOperation): string | undefined {
   const name = metadata.labels?.[LABEL.replaces];

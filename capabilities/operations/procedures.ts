@@ -1,5 +1,5 @@
 /** Maps each operation type to its implementation. */
-import type { SupportedOperationType } from "../../api/kinds/mysqloperation";
+import type { OperationType } from "../../api/kinds/mysqloperation";
 import type { OperationProcedure } from "./decision";
 import { failoverProcedure } from "./failover";
 import { fenceProcedure, unfenceProcedure } from "./fence";
@@ -14,7 +14,7 @@ import { switchoverProcedure } from "./switchover";
 import { upgradeProcedure } from "./upgrade";
 import { dataVerificationProcedure } from "./verify";
 
-export const OPERATION_PROCEDURES: Readonly<Record<SupportedOperationType, OperationProcedure>> = {
+export const OPERATION_PROCEDURES: Readonly<Record<OperationType, OperationProcedure>> = {
   switchover: switchoverProcedure,
   restart: restartProcedure,
   rebuild: rebuildOrReplaceProcedure,

@@ -55,7 +55,7 @@ async function main(): Promise<void> {
     readPositiveNumberFromEnv("USERS", 500),
   ];
   const [scrapeCount, rounds, ms] = [
-    readPositiveNumberFromEnv("SCRAPES", readPositiveNumberFromEnv("LOOKS", 20)), // LOOKS is its former name.
+    readPositiveNumberFromEnv("SCRAPES", 20),
     readPositiveNumberFromEnv("ROUNDS", 4),
     readPositiveNumberFromEnv("MS", 15_000),
   ];

@@ -58,8 +58,7 @@ export async function getAdmissionMessages(
     reader = createFakeReader(buildRetailCluster()),
   }: { previous?: PorpoiseResource; reader?: AdmissionReader } = {},
 ): Promise<string[]> {
-  const lines = (await review(next, previous, reader)).map(formatValidationProblem);
-  return lines.filter((line) => !/^\w+: not supported yet; /.test(line));
+  return (await review(next, previous, reader)).map(formatValidationProblem);
 }
 
 export async function getDeletionMessages(

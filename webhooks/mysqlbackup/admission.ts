@@ -1,6 +1,6 @@
 import { allowsNamespace } from "../../api/kinds/allowedNamespaces";
 import { dependsOnBackup, describeDifferentials, type MySQLBackup } from "../../api/kinds/mysqlbackup";
-import { createAdvice, createPlanEntry, rejectField, type ValidationProblem } from "../../api/kinds/problem";
+import { createAdvice, createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";
 import { createAdmissionHandlers, type AdmissionChange, type AdmissionRule } from "../common/admission";
 import {
   warnRetainedScratchVolumes,
@@ -30,17 +30,9 @@ export const BACKUP_ADMISSION_RULES: readonly AdmissionRule<MySQLBackup, BackupA
   warnMissingCluster,
   warnMissingStore,
   warnRetainedScratchVolumes,
-  rejectCustomPath,
   (change) => findNewProblems(({ spec }) => warnShortBackupPeriods(["spec"], spec), change),
   ({ next, previous, facts }) => (previous ? [] : estimateBackupDuration(next.spec, facts.cluster)),
 ];
-
-/** An unimplemented field is rejected instead of being ignored. */
-function rejectCustomPath({ next }: AdmissionChange<MySQLBackup, BackupAdmissionFacts>): ValidationProblem[] {
-  const { path } = next.spec;
-  if (path === undefined) return [];
-  return [rejectField(["spec", "path"], "not supported yet", { got: path, remedy: "Remove it." })];
-}
 
 /** The controller calls this to validate the backup again before it starts. */
 export function validateBackup(

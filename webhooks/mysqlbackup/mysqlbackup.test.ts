@@ -38,12 +38,6 @@ test("warns if the cluster has no backup store", async () => {
   ]);
 });
 
-test("rejects a custom backup path", async () => {
-  expect(await admit(backup({ path: "shop/monday" }))).toContain(
-    "spec.path: not supported yet; got shop/monday. Remove it.",
-  );
-});
-
 describe("scratch volume", () => {
   const storageClass = (name: string, reclaimPolicy: string, type = "gp3") =>
     ({

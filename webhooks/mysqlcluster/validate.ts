@@ -55,7 +55,6 @@ import { explainSplitPort } from "./splitPort";
 import { validateProxy } from "./proxy";
 import { dropErrorsForRevertedFields } from "./revertedChanges";
 import { warnUnintendedEffects } from "./unintendedEffects";
-import { rejectUnsupportedFields } from "./unsupported";
 import { validateMysqlVersion, warnUnpinnedPatchVersion } from "./version";
 import { validateUntypedScalarFields } from "./scalarFields";
 import { removeOptionModifier, resolveOptionSpellings } from "../../api/mysql/optionSpellings";
@@ -113,7 +112,6 @@ const RULES: readonly ClusterAdmissionRule[] = [
   validateCloneSource,
   describeInitialCopy,
   validateInitialDatabase,
-  rejectUnsupportedFields,
 ];
 
 /** These rules judge only new values. The controller does not know the previous spec, so it cannot repeat them. */

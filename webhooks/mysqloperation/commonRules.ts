@@ -1,5 +1,4 @@
 import {
-  isSupportedOperationType,
   MAX_OPERATION_TIMEOUT,
   getOperationTimeout,
   applyOperationDefaults,
@@ -36,14 +35,6 @@ export function validateOperationParameters(change: OperationAdmissionChange): V
   return isNewOperation(change)
     ? [...(RULES_BY_OPERATION_TYPE[change.next.spec.type]?.validateParameters?.(change) ?? [])]
     : [];
-}
-
-/** Rejects types that this release does not implement. This rule runs last. */
-export function rejectUnsupportedOperationType(change: OperationAdmissionChange): ValidationProblem[] {
-  if (!isNewOperation(change)) return [];
-  const { type } = change.next.spec;
-  if (isSupportedOperationType(type)) return [];
-  return [rejectField(["spec", "type"], "not supported yet", { got: type, remedy: "Use another type." })];
 }
 
 /** Without a maintenance window, the operation would never start. */

@@ -13,7 +13,6 @@ import {
   warnCappedTimeout,
   validateOperationParameters,
   validateForceFlag,
-  rejectUnsupportedOperationType,
   validateOperationPreconditions,
   requireMaintenanceWindow,
 } from "./commonRules";
@@ -40,7 +39,6 @@ export const OPERATION_ADMISSION_RULES: readonly OperationAdmissionRule[] = [
   validateForceFlag,
   validateOperationParameters,
   requireMaintenanceWindow,
-  rejectUnsupportedOperationType,
 ];
 
 /** Returns all errors and advice. The controller calls this again before the operation starts. */

@@ -6,7 +6,6 @@
  * else (3), one timer is set to the core's next deadline (4), and time is monotonic (6). An exception here is
  * a bug: the process exits and the supervisor's watchdog fences mysqld.
  */
-import { renameKeys } from "../../../utils/renameKeys";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import type { MysqldActionPort } from "../mysqld/port";
 import type {
@@ -272,7 +271,7 @@ class RaftEventLoop implements RaftRunner {
 
   private announce(action: Extract<RaftAction, { do: "announce" }>): undefined {
     const { log, publisher } = this.ports;
-    log.info({ event: renameKeys(action.event, LOG_KEYS) }, `event ${action.event.type}`);
+    log.info({ event: action.event }, `event ${action.event.type}`);
     this.electionHistory = withDiscarded(this.electionHistory, action.event);
     publisher.announce(action.event);
     return undefined;
@@ -321,11 +320,3 @@ function withDiscarded(history: MemberHistory, announcement: RaftAnnouncement): 
   const at = new Date().toISOString();
   return recordDiscardedTransactions(history, { at, gtids: announcement.gtids, how });
 }
-
-/** The keys under which released agents log an announcement's fields. */
-const LOG_KEYS: Readonly<Record<string, string>> = {
-  type: "what",
-  blocker: "by",
-  savedCopyMessage: "kept",
-  formerClusterId: "former",
-};

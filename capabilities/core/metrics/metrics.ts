@@ -30,16 +30,11 @@ export interface ControllerMetrics extends ReconcileMetricsRecorder {
   readonly runSeconds: Histogram;
   readonly retries: Counter;
   /** The last successful resync. An old value indicates a controller that is running but not working. */
-  readonly lastResync: TimestampGauge;
+  readonly lastResync: Gauge;
   readonly clusters: Gauge<"phase">;
   readonly recordApiRequest: (call: KubeRequestSample) => void;
-  readonly certificateExpiry: TimestampGauge;
+  readonly certificateExpiry: Gauge;
   readonly certificateRenewals: Counter;
-}
-
-interface TimestampGauge {
-  /** Takes Unix time. */
-  set(seconds: number): void;
 }
 
 const DURATION_BUCKETS_SECONDS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 15];
@@ -59,7 +54,6 @@ export function createControllerMetrics(sources: ControllerMetricSources): Contr
     recordApiRequest: createApiMetrics(registers),
     lastResync: createTimestampGauge(registers, {
       name: "porpoise_last_sweep_timestamp_seconds",
-      formerName: "porpoise_last_sweep_seconds",
       help: "Unix time of the last successful resync of all clusters",
     }),
     clusters: new Gauge({
@@ -70,7 +64,6 @@ export function createControllerMetrics(sources: ControllerMetricSources): Contr
     }),
     certificateExpiry: createTimestampGauge(registers, {
       name: "porpoise_webhook_certificate_expiration_timestamp_seconds",
-      formerName: "porpoise_webhook_certificate_end_seconds",
       help: "Unix time at which the stored webhook certificate expires",
     }),
     certificateRenewals: new Counter({
@@ -81,25 +74,11 @@ export function createControllerMetrics(sources: ControllerMetricSources): Contr
   };
 }
 
-interface RenamedMetric {
-  readonly name: string;
-  /** The previous name, which dashboards and alerts may still use. */
-  readonly formerName: string;
-  readonly help: string;
-}
-
-/** Exports the value under both names. */
-function createTimestampGauge(
-  registers: Registry[],
-  { name, formerName, help }: RenamedMetric,
-): TimestampGauge {
-  const gauges = [
-    new Gauge({ name, help, registers }),
-    new Gauge({ name: formerName, help: `Former name of ${name}`, registers }),
-  ];
-  // Without this, the gauges would report 1970 until they are first set.
-  for (const gauge of gauges) gauge.remove();
-  return { set: (seconds) => gauges.forEach((gauge) => gauge.set(seconds)) };
+function createTimestampGauge(registers: Registry[], names: { name: string; help: string }): Gauge {
+  const gauge = new Gauge({ ...names, registers });
+  // Without this, the gauge would report 1970 until it is first set.
+  gauge.remove();
+  return gauge;
 }
 
 /** Backups and cached progress outlive their cluster, but its series must not. */
@@ -248,16 +227,6 @@ function registerQueueAndWatchMetrics(
     collect() {
       this.reset();
       for (const { watch, missedChanges } of watches()) this.inc({ watch }, missedChanges);
-    },
-  });
-  new Gauge({
-    name: "porpoise_watch_missed",
-    help: "Former name of porpoise_watch_missed_total",
-    labelNames: ["watch"],
-    registers,
-    collect() {
-      this.reset();
-      for (const { watch, missedChanges } of watches()) this.set({ watch }, missedChanges);
     },
   });
 }

@@ -49,6 +49,9 @@ test("version --client does not contact the API server", async () => {
 test("version -o json keeps the keys of earlier releases", async () => {
   cli.api.responsesByPath.delete("/version");
   const { versions, clusters } = JSON.parse((await cli.runCommand("version", "-o", "json")).out);
-  expect(versions[1]).toEqual({ of: "Kubernetes", why: expect.stringContaining("cannot read /version") });
-  expect(clusters[0].versions[0]).toEqual({ of: "MySQL", version: "9.7.4" });
+  expect(versions[1]).toEqual({
+    component: "Kubernetes",
+    unknownReason: expect.stringContaining("cannot read /version"),
+  });
+  expect(clusters[0].versions[0]).toEqual({ component: "MySQL", version: "9.7.4" });
 });

@@ -4,7 +4,6 @@ import { toCliError } from "../framework/errors";
 import type { FlagDefinitions } from "../framework/flags";
 import { defineCommand, type CommandInvocation, type KubeconfigConnection } from "../framework/command";
 import {
-  encodeComponentVersion,
   fetchClusterVersions,
   fetchControllerVersion,
   fetchKubernetesVersion,
@@ -33,11 +32,9 @@ kubectl porpoise version --client`,
       ? { components: [], clusters: [] }
       : await fetchServerVersions(call);
     const all = [plugin, ...components];
-    const data = {
-      versions: all.map(encodeComponentVersion),
-      clusters: clusters.map((one) => ({ ...one, versions: one.versions.map(encodeComponentVersion) })),
-    };
-    call.output.show(data, () => formatVersionTable(all, clusters, call.output.colourise));
+    call.output.show({ versions: all, clusters }, () =>
+      formatVersionTable(all, clusters, call.output.colourise),
+    );
   },
 });
 

@@ -8,7 +8,6 @@ import {
   isConditionAbnormal,
   type CONDITIONS_BY_KIND,
   type ConditionType,
-  type RESERVED_CONDITION_REASONS,
 } from "../../../api/kinds/conditions";
 import type { MySQLCluster, MySQLClusterStatusConditionsItem } from "../../../api/kinds/mysqlcluster";
 
@@ -28,7 +27,7 @@ const UNPROBED_REASONS = ["NeverReached", "ProbeDisabled"] as const;
 type ClusterConditions = Exclude<(typeof CONDITIONS_BY_KIND)["MySQLCluster"][number], "Ready">;
 type ClusterReason = Exclude<
   (typeof CONDITION_REASONS)[ClusterConditions][number],
-  (typeof RESERVED_CONDITION_REASONS)[number] | (typeof UNPROBED_REASONS)[number]
+  (typeof UNPROBED_REASONS)[number]
 >;
 
 /** docs/troubleshooting.md describes each reason in more detail. */

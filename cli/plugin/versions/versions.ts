@@ -18,13 +18,6 @@ export interface ComponentVersion {
   readonly unknownReason?: string;
 }
 
-/** Returns the keys of `version -o json`, which scripts depend on. */
-export const encodeComponentVersion = ({ component, version, unknownReason }: ComponentVersion) => ({
-  of: component,
-  version,
-  why: unknownReason,
-});
-
 export interface ClusterVersions {
   readonly cluster: string;
   readonly versions: readonly ComponentVersion[];

@@ -4,7 +4,7 @@
  * - SEED=7 determines the order and grouping of options. It defaults to the current time and is printed.
  * - N=4 limits the number of groups. By default, all are tested.
  * - ONLY=a,b tests only these options.
- * - SWEEP_MODE=start selects one mode: start, creation or online (see trial.ts). WAY is its former name.
+ * - SWEEP_MODE=start selects one mode: start, creation or online (see trial.ts).
  * - GROUP=1 is the number of options that share a cluster. It defaults to 80.
  * - MINUTES=4 starts no trial that would finish later. Continue with `make test-sweep RESUME=1`.
  *
@@ -61,7 +61,7 @@ const formatSettings = (settings: readonly MysqlOptionSetting[]): string =>
 function planSweep(): Sweep {
   const seed = Number(env("SEED") ?? Math.floor(Date.now() / 1_000));
   const [size, only] = [env("GROUP"), env("ONLY")?.split(",")];
-  const onlyMode = env("SWEEP_MODE") ?? env("WAY");
+  const onlyMode = env("SWEEP_MODE");
   // Run the cheapest mode first, so that its failures need not be repeated with three members.
   const queue = OPTION_SWEEP_MODES.filter((mode) => mode === (onlyMode ?? mode)).flatMap((mode) => {
     const isWanted = (setting: MysqlOptionSetting): boolean =>

@@ -16,7 +16,7 @@ const groups = groupOptionSettings(SEED, { size: SIZE, isWanted: isChangeableAft
 );
 
 test.each(sampleVariants(groups, groups.length))(
-  `mysqld works with non-default option group $at (make test-sweep SEED=${SEED} GROUP=${SIZE} WAY=start)`,
+  `mysqld works with non-default option group $at (make test-sweep SEED=${SEED} GROUP=${SIZE} SWEEP_MODE=start)`,
   async ({ settings }) => {
     expect(settings.length).toBeGreaterThan(SIZE / 2);
     const { clusterFailure, clientFailure } = await runOptionTrial("start", settings);

@@ -95,11 +95,6 @@ export const BACKUP_REJECTION_ROWS: readonly AdmissionDocRow[] = [
       "spec.bootstrap.init.collation: does not match character set latin1; got utf8mb4_bin. Remove the charset or the collation.",
   },
   {
-    description: "a custom path in the store",
-    create: resourceFixture("MySQLBackup", { path: "shop/monday" }),
-    expectedMessage: "spec.path: not supported yet; got shop/monday. Remove it.",
-  },
-  {
     description: "selected databases in a physical backup",
     create: resourceFixture("MySQLBackup", { databases: ["shop"] }),
     expectedMessage: "spec.databases: requires method dump; got clone. Remove it, or set method: dump.",
@@ -113,7 +108,7 @@ export const BACKUP_REJECTION_ROWS: readonly AdmissionDocRow[] = [
   },
   {
     description: "a path outside the store",
-    create: resourceFixture("MySQLBackup", { path: "../../etc" }),
+    create: resourceFixture("MySQLRestore", { store: "main", path: "../../etc" }),
     expectedMessage:
       "spec.path: must be a relative path; got ../../etc. Use a value such as shop/2026/monday.",
     isSchemaRule: true,

@@ -16,7 +16,7 @@ const FIELDS: readonly (readonly [kind: string, rest: object, fields: Fields])[]
   ["MySQLDatabase", {}, CLUSTER_REFERENCE],
   ["MySQLReadPool", { pool: "eu" }, { cluster: ["shop", "other"], pool: ["eu", "us"] }],
   ["MySQLBackupSchedule", { schedule: "30 2 * * *" }, CLUSTER_REFERENCE],
-  ["MySQLBackup", {}, { ...CLUSTER_REFERENCE, store: ["main", "other"], path: ["monday", "tuesday"] }],
+  ["MySQLBackup", {}, { ...CLUSTER_REFERENCE, store: ["main", "other"] }],
   ["MySQLBackup", {}, { from: ["replica", "primary"], deadline: ["6h", "7h"] }],
   ["MySQLBackup", { type: "auto" }, { type: ["auto", "full"], fullEvery: ["7d", "8d"] }],
   ["MySQLBackup", { method: "dump" }, { databases: [["shop"], ["web"]] }],

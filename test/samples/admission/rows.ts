@@ -258,12 +258,6 @@ export const CLUSTER_REJECTION_ROWS: readonly AdmissionDocRow[] = [
     remove: true,
     expectedMessage: "shop has deletion protection enabled. Set spec.deletion.protect: false first.",
   },
-  {
-    description: "a field that would have no effect",
-    create: clusterFixture({ logs: { resources: { limits: { cpu: "1" } } } }),
-    expectedMessage:
-      'spec.logs.resources: has no effect, because there is no logging sidecar; got {"limits":{"cpu":"1"}}. Remove it.',
-  },
 ];
 
 export const MALFORMED_VALUE_ROWS: readonly AdmissionDocRow[] = [

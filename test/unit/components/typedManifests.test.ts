@@ -137,12 +137,15 @@ describe("spellings of options", () => {
     ).toContain("at 10 MiB/s");
   });
 
-  test("an option file yields the same options as in release 0.5.0", () => {
+  test("an option file accepts the same spellings as config, and its last line for an option wins", () => {
     const text =
       "skip-external-locking\nskip-host-cache\nskip-archive\nskip-performance-schema=1\nperformance_schema=ON\nlower_case_table_names=2";
     const cluster = buildShopCluster(applyClusterDefaults({})) as DefaultedCluster;
     const input = { cluster, startupOptions: undefined, texts: [{ title: "my.cnf", text }] };
     expect(validateOptionFiles(validateCluster, input).options).toEqual({
+      external_locking: false,
+      host_cache_size: "0",
+      archive: false,
       performance_schema: "ON",
       lower_case_table_names: "2",
     });

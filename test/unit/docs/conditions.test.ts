@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { CONDITION_REASONS, RESERVED_CONDITION_REASONS } from "../../../api/kinds/conditions";
+import { CONDITION_REASONS } from "../../../api/kinds/conditions";
 
 const ROOT = join(__dirname, "../../..");
 const page = readFileSync(join(ROOT, "docs/troubleshooting.md"), "utf8");
@@ -12,9 +12,8 @@ const documented = [...page.matchAll(/^\| `(\w+)`: (.*?) +\|/gm)].flatMap(([, ty
 );
 
 test("the troubleshooting page explains exactly the condition reasons in use", () => {
-  const unused: readonly string[] = RESERVED_CONDITION_REASONS;
   const possible = Object.entries(CONDITION_REASONS).flatMap(([type, reasons]) =>
-    reasons.filter((reason) => !unused.includes(reason)).map((reason) => `${type} ${reason}`),
+    reasons.map((reason) => `${type} ${reason}`),
   );
   expect([...documented].sort()).toEqual([...possible].sort());
 });

@@ -116,16 +116,10 @@ test("the manual lists exactly the agent's metrics", async () => {
   );
 });
 
-/** Reasons that are reserved for future features and never emitted. */
-const RESERVED_EVENTS = ["ConfigUndone", "Upgraded", "Promoted", "Demoted", "Granted", "Revoked"];
-
 test("the manual lists every emitted event with its type", () => {
   const rows = [...read("troubleshooting.md").matchAll(/^\| (`[A-Z].*?) +\| (Normal|Warning) +\|/gm)];
   const documentedEvents = rows.flatMap(([, reasons = "", type = ""]) =>
     [...reasons.matchAll(/`(\w+)`/g)].map(([, reason = ""]) => [reason, type]),
   );
-  const written = Object.entries(EVENT_TYPE_BY_REASON).filter(
-    ([reason]) => !RESERVED_EVENTS.includes(reason),
-  );
-  expect(documentedEvents.sort()).toEqual(written.sort());
+  expect(documentedEvents.sort()).toEqual(Object.entries(EVENT_TYPE_BY_REASON).sort());
 });

@@ -118,11 +118,9 @@ test("every supported spec field has a test case or is listed as tested elsewher
   const all = leaves(getCrdSchema(crd).properties?.["spec"] ?? {}, "");
   const isBelow = (leaf: string, entry: string): boolean =>
     leaf === entry || leaf.startsWith(`${entry}.`) || leaf.startsWith(`${entry}[]`);
-  // Admission rejects logs.resources, which is not supported.
-  const left = ["logs.resources", ...FIELDS_TESTED_ELSEWHERE];
   const specs = SPEC_FIELD_CASES.flatMap(({ first, second }) => [first, second]);
   const missing = all
-    .filter((leaf) => !left.some((entry) => isBelow(leaf, entry)))
+    .filter((leaf) => !FIELDS_TESTED_ELSEWHERE.some((entry) => isBelow(leaf, entry)))
     .filter((leaf) => !specs.some((spec) => has(spec, leaf.split("."))));
   expect(missing).toEqual([]);
 });

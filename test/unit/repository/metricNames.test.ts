@@ -60,15 +60,6 @@ function findNamingViolations(name: string, { help, type, samples }: Family): st
   return rules.flatMap(([isBroken, rule]) => (isBroken ? [`${name} ${rule}`] : []));
 }
 
-/** Maps each name from an earlier release to its replacement. */
-const FORMER_NAMES: Readonly<Record<string, string>> = {
-  porpoise_last_sweep_seconds: "porpoise_last_sweep_timestamp_seconds",
-  porpoise_watch_missed: "porpoise_watch_missed_total",
-  porpoise_webhook_certificate_end_seconds: "porpoise_webhook_certificate_expiration_timestamp_seconds",
-  porpoise_webhook_served_certificate_end_seconds:
-    "porpoise_webhook_served_certificate_expiration_timestamp_seconds",
-};
-
 async function controllerText(): Promise<string> {
   const monitor = new HealthServer();
   const lastEnd = { at: new Date(NOW * 1_000).toISOString() };
@@ -128,17 +119,5 @@ test.each([
   const families = await text().then(parse);
   const ours = [...families].filter(([name]) => name.startsWith("porpoise_"));
   expect(ours.length).toBeGreaterThanOrEqual(minFamilies);
-  const current = ours.filter(([name]) => !(name in FORMER_NAMES));
-  expect(current.flatMap(([name, family]) => findNamingViolations(name, family))).toEqual([]);
-});
-
-test("each renamed metric is still exposed under its former name, with the same values", async () => {
-  const texts = [await controllerText(), await new AdmissionMetrics(() => NOW).registry.metrics()];
-  const families = new Map(texts.flatMap((text) => [...parse(text)]));
-  for (const [former, name] of Object.entries(FORMER_NAMES)) {
-    const values = (of: string) => [...(families.get(of)?.samples.values() ?? [])];
-    expect(values(former), former).toHaveLength(1);
-    expect(values(name), name).toEqual(values(former));
-    expect(families.get(former)?.help).toBe(`Former name of ${name}`);
-  }
+  expect(ours.flatMap(([name, family]) => findNamingViolations(name, family))).toEqual([]);
 });

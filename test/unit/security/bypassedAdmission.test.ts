@@ -17,14 +17,13 @@ beforeEach(() => {
   };
 });
 
-const unsupported = { logs: { resources: { limits: { cpu: "1" } } } } as unknown as MySQLClusterSpec;
+const invalid: MySQLClusterSpec = { config: { log_bin: false } };
 
 test("a new cluster with an invalid spec is Stalled with the admission error and gets no resources", async () => {
-  await harness.createCluster(unsupported);
+  await harness.createCluster(invalid);
   const stalled = harness.condition("Stalled");
   expect(stalled).toMatchObject({ status: "True", reason: "Refused" });
-  expect(stalled.message).toContain("spec.logs.resources");
-  expect(stalled.message).toContain("has no effect");
+  expect(stalled.message).toContain("spec.config.log_bin");
   expect(harness.cluster().status?.phase).toBe("Failed");
   expect(harness.events("Refused")).toEqual([stalled.message]);
   expect([...harness.kube.objects.keys()].filter((key) => !/^(MySQLCluster|Event) /.test(key))).toEqual([]);
@@ -38,7 +37,7 @@ test("a running cluster with an invalid spec is left unchanged and resumes after
     JSON.stringify([...harness.kube.objects].filter(([key]) => !/^(MySQLCluster|Event) /.test(key)));
   const before = untouched();
   const intents = [...harness.agents.intents.values()].flat().length;
-  await harness.reconcileSpec({ ...unsupported, instances: 5 });
+  await harness.reconcileSpec({ ...invalid, instances: 5 });
   expect(harness.condition("Stalled")).toMatchObject({ status: "True", reason: "Refused" });
   expect(harness.cluster().status?.phase).toBe("Ready");
   expect(harness.condition("Available").status).toBe("True");
@@ -55,7 +54,7 @@ test("a running cluster with an invalid spec still has its certificates renewed"
   await harness.createReadyCluster();
   const certificate = () => JSON.stringify(harness.kube.find("Secret retail/shop-agent"));
   const before = certificate();
-  await harness.reconcileSpec({ ...unsupported });
+  await harness.reconcileSpec({ ...invalid });
   expect(certificate()).toBe(before);
   harness.nowMs += 80 * 24 * 3_600_000;
   await harness.reconcile();

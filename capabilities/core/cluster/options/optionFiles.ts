@@ -22,7 +22,7 @@ import type { DefaultedCluster, OptionFileReport } from "../cluster";
 import { CACHED_FILE_OPTIONS_KEY } from "./configFiles";
 import { parseOptionsJson, STARTUP_OPTIONS_ANNOTATION } from "./startupOptions";
 import { listInstanceStatefulSets } from "../objects";
-import { removeOptionModifier, resolveOptionSpellings } from "../../../../api/mysql/optionSpellings";
+import { resolveOptionSpellings } from "../../../../api/mysql/optionSpellings";
 
 type OptionValues = Readonly<Record<string, MysqlOptionValue>>;
 type OptionFileSource = NonNullable<DefaultedCluster["spec"]["configFrom"]>[number];
@@ -151,7 +151,9 @@ export function validateOptionFiles(
   // The last occurrence of an option wins, however its name is spelled.
   const optionsByName = new Map(
     read.flatMap(({ title, options }) =>
-      options.map((option): [string, LocatedOption] => [toBareOptionName(option.name), { title, ...option }]),
+      options
+        .map(resolveSpelling)
+        .map((option): [string, LocatedOption] => [toBareOptionName(option.name), { title, ...option }]),
     ),
   );
   for (const name of own) optionsByName.delete(name);
@@ -193,6 +195,11 @@ export function validateOptionFiles(
   };
 }
 
+function resolveSpelling(option: OptionFileEntry): OptionFileEntry {
+  const [resolved] = Object.entries(resolveOptionSpellings({ [option.name]: option.value }));
+  return resolved ? { line: option.line, name: resolved[0], value: resolved[1] } : option;
+}
+
 /** A path that is already in effect stays, because removing it could restart mysqld. */
 function findUnsuitablePaths(
   { spec, status }: DefaultedCluster,
@@ -230,15 +237,7 @@ function findRejectedOptions(
   cluster: DefaultedCluster,
   optionsByName: ReadonlyMap<string, LocatedOption>,
 ): ReadonlyMap<LocatedOption, string> {
-  // The parser resolves most spellings. Earlier releases skipped the other lines, so applying them would make an
-  // operator upgrade restart mysqld.
   const refused = new Map<LocatedOption, string>();
-  for (const one of optionsByName.values()) {
-    const name = removeOptionModifier(one.name);
-    const value = resolveOptionSpellings({ [one.name]: one.value })[name] ?? "<value>";
-    if (name !== one.name || value !== one.value)
-      refused.set(one, `is not applied in this spelling. Use ${name}=${value}.`);
-  }
   for (let round = 0; round < MAX_VALIDATION_ROUNDS; round += 1) {
     const remaining = [...optionsByName.values()].filter((one) => !refused.has(one));
     const options = Object.fromEntries(remaining.map(({ name, value }) => [name, value]));

@@ -1,19 +1,13 @@
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import { load } from "js-yaml";
-import { describe, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { hasSpecValueChanged } from "../../api/plan/diff";
-import { MySQLClusterDefaults } from "../../api/generated/mysqlcluster";
-import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { getCrdSchema, type CrdManifest, type CrdSchema } from "../../scripts/generate/schema";
-import { runRule } from "../../test/samples/webhookCluster";
-import { rejectUnsupportedFields } from "./unsupported";
 
 const ROOT = path.join(__dirname, "../..");
 const crd = load(readFileSync(path.join(ROOT, "crds/mysqlcluster.yaml"), "utf8")) as CrdManifest;
 const schema = getCrdSchema(crd).properties?.["spec"] ?? {};
-
-const validate = (spec: unknown): string[] => runRule(rejectUnsupportedFields, spec as MySQLClusterSpec);
 
 /**
  * Maps each implemented field to the file that reads it and to a snippet of that file. A path covers its
@@ -341,7 +335,6 @@ function listLeaves(at: CrdSchema, here: string): Leaf[] {
 const isAtOrBelow = (leaf: string, entry: string): boolean =>
   leaf === entry || leaf.startsWith(`${entry}.`) || leaf.startsWith(`${entry}[]`);
 const allLeaves = listLeaves(schema, "");
-const isRefused = (leaf: string) => isAtOrBelow(leaf, "logs.resources");
 
 /** Builds the smallest spec with this value at this path. */
 function specWith(leaf: string, value: unknown): unknown {
@@ -353,64 +346,29 @@ function specWith(leaf: string, value: unknown): unknown {
     );
 }
 
-test("every schema field is either implemented or rejected", () => {
-  const wrong = allLeaves.filter(({ path: leaf }) => {
-    const isRead = Object.keys(readBy).some((entry) => isAtOrBelow(leaf, entry));
-    return isRead === isRefused(leaf);
-  });
+test("every schema field is implemented", () => {
+  const wrong = allLeaves.filter(
+    ({ path: leaf }) => !Object.keys(readBy).some((entry) => isAtOrBelow(leaf, entry)),
+  );
   expect(wrong.map(({ path: leaf }) => leaf)).toEqual([]);
   expect(allLeaves.length).toBeGreaterThan(400);
 });
 
-test("rejects a value in every unimplemented field", () => {
-  const unimplemented = allLeaves.map(({ path: leaf }) => leaf).filter(isRefused);
-  expect(unimplemented).not.toEqual([]);
-  expect(unimplemented.filter((leaf) => validate(specWith(leaf, "1")).length !== 1)).toEqual([]);
-});
-
 test("every quantity field treats an equivalent notation as unchanged", () => {
   const sized = allLeaves.filter(({ path: leaf }) => /(^|\.)(size|cpu|memory|ephemeral-storage)$/.test(leaf));
-  const read = sized.filter(({ path: leaf }) => !isRefused(leaf));
-  const changed = read.filter(({ path: leaf }) =>
+  const changed = sized.filter(({ path: leaf }) =>
     hasSpecValueChanged(specWith(leaf, "1Gi"), specWith(leaf, "1024Mi")),
   );
   expect(changed.map(({ path: leaf }) => leaf)).toEqual([]);
-  expect(read.length).toBeGreaterThan(12);
+  expect(sized.length).toBeGreaterThan(12);
 });
 
-test("no implemented field is validated by a bare regular expression, which offers no remedy", () => {
-  const bare = allLeaves.filter(({ path: leaf, schema: one }) => "pattern" in one && !isRefused(leaf));
+test("no field is validated by a bare regular expression, which offers no remedy", () => {
+  const bare = allLeaves.filter(({ schema: one }) => "pattern" in one);
   expect(bare.map(({ path: leaf }) => leaf)).toEqual([]);
 });
 
 test.each(Object.entries(readBy))("%s is read in the listed file", (leaf, [file, word]) => {
   expect(allLeaves.some((one) => isAtOrBelow(one.path, leaf))).toBe(true);
   expect(readFileSync(path.join(ROOT, file), "utf8")).toContain(word);
-});
-
-describe("unsupported field check", () => {
-  test.each<[string, unknown, string[]]>([
-    ["accepts the schema's defaults", MySQLClusterDefaults, []],
-    ["accepts a disabled proxy", { proxy: { type: "none", instances: 2 } }, []],
-    [
-      "accepts multi-primary mode",
-      { topology: "group", group: { multiPrimary: true, consistency: "after" } },
-      [],
-    ],
-    ["accepts asynchronous replication", { topology: "async", failover: { wait: "5m" } }, []],
-    [
-      "accepts bootstrap settings",
-      { bootstrap: { init: { database: "app", owner: "app", timeZones: false } } },
-      [],
-    ],
-    ["accepts empty log resources", { logs: { resources: { requests: {}, limits: {} } } }, []],
-    ["accepts empty lists", { overrides: [], storage: { extra: [] }, pod: { sidecars: [] } }, []],
-    [
-      "rejects log resources and shows only the values that are set",
-      { logs: { resources: { requests: {}, limits: { cpu: "1" } } } },
-      [
-        'spec.logs.resources: has no effect, because there is no logging sidecar; got {"limits":{"cpu":"1"}}. Remove it.',
-      ],
-    ],
-  ])("%s", (_, spec, expected) => expect(validate(spec)).toEqual(expected));
 });
