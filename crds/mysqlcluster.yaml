@@ -1429,10 +1429,10 @@ spec:
                       enum: [lazy, window, now]
                       default: lazy
                       description: >-
-                        When the agents in running pods are replaced after a Porpoise upgrade. With lazy, a pod keeps
-                        its old agent, and lacks the new release's fixes, until it restarts for another reason. With
-                        now, the agents are replaced immediately, one at a time, with one switchover and without
-                        restarting MySQL. window does the same during one of maintenance.windows, which must be set.
+                        When the agents in running pods are replaced after a Porpoise upgrade, which takes one
+                        switchover and no MySQL restart. now replaces them immediately, and window during one of
+                        maintenance.windows, which must be set. lazy replaces only agents that lack a data-safety
+                        fix, during a maintenance window if the cluster has any.
                 proxy:
                   type: object
                   description: >-
@@ -2835,9 +2835,9 @@ spec:
                       minItems: 1
                       maxItems: 8
                       description: >-
-                        Maintenance windows. The cluster keeps running outside them. A window delays nothing by
-                        itself: it applies only with restarts: window, upgrade: patch, update.agent: window, or an
-                        operation with at: window.
+                        Maintenance windows. The cluster keeps running outside them. They delay agent updates unless
+                        update.agent is now. Other work waits only with restarts: window, upgrade: patch, or an
+                        operation's at: window.
                       x-kubernetes-list-type: atomic
                       items:
                         type: object

@@ -622,7 +622,7 @@ export interface MySQLClusterSpecUpdate {
   readonly primary?: "switchover" | "manual";
   /** Pause between the restarts of a rolling update: all instances must have been ready for this long, such as 5m, before the next one is restarted. Default: "0s". */
   readonly settle?: string;
-  /** When the agents in running pods are replaced after a Porpoise upgrade. With lazy, a pod keeps its old agent, and lacks the new release's fixes, until it restarts for another reason. With now, the agents are replaced immediately, one at a time, with one switchover and without restarting MySQL. window does the same during one of maintenance.windows, which must be set. Default: "lazy". */
+  /** When the agents in running pods are replaced after a Porpoise upgrade, which takes one switchover and no MySQL restart. now replaces them immediately, and window during one of maintenance.windows, which must be set. lazy replaces only agents that lack a data-safety fix, during a maintenance window if the cluster has any. Default: "lazy". */
   readonly agent?: "lazy" | "window" | "now";
 }
 
@@ -1276,7 +1276,7 @@ export interface MySQLClusterSpecMaintenanceHoursItem {
 
 /** Maintenance windows (windows), and a schedule that stops and starts the cluster (hours). */
 export interface MySQLClusterSpecMaintenance {
-  /** Maintenance windows. The cluster keeps running outside them. A window delays nothing by itself: it applies only with restarts: window, upgrade: patch, update.agent: window, or an operation with at: window. */
+  /** Maintenance windows. The cluster keeps running outside them. They delay agent updates unless update.agent is now. Other work waits only with restarts: window, upgrade: patch, or an operation's at: window. */
   readonly windows?: readonly MySQLClusterSpecMaintenanceWindowsItem[];
   /** The hours during which the cluster runs. It is stopped outside them, so use windows for maintenance windows. The cluster is stopped when a period ends and started when the next begins. A cluster that you start manually runs until a period next ends, and one that you stop manually stays stopped. If unset, the cluster runs continuously. */
   readonly hours?: readonly MySQLClusterSpecMaintenanceHoursItem[];

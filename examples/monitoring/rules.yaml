@@ -185,7 +185,7 @@ groups:
         annotations:
           title: Outdated agents
           summary: Agents of {{ $labels.namespace }}/{{ $labels.cluster }} lack a data-safety fix of the installed Porpoise release.
-          description: 'Set spec.update.agent: now. The agents are replaced one at a time, and MySQL is not restarted.'
+          description: The agents are replaced automatically. The condition AgentsPatched says what that is waiting for.
           page: docs/failover.md#agents-that-lack-a-data-safety-fix
           runbook_url: docs/runbooks.md#porpoiseagentlackssafetyfix
       - alert: PorpoiseAccountFailed

@@ -302,6 +302,10 @@ export interface RolloutProgress {
   /** The next step needs the user's approval (`update.canary`, `update.primary`). */
   readonly needsApproval?: true;
   readonly awaitsWindow?: true;
+  /** What the next agent update is waiting for. Absent if no agent is due. */
+  readonly agentUpdate?: Pick<RolloutProgress, "needsApproval" | "awaitsWindow"> & {
+    readonly waitsFor: string;
+  };
   /** When the change that needs these restarts was first seen (RFC 3339). */
   readonly since?: string;
 }

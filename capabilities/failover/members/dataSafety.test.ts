@@ -17,14 +17,13 @@ test("both data-safety conditions are true with current agents and no external a
   expect(harness.condition("OnlyVotersAcknowledge")?.status).toBe("True");
 });
 
-test("names an outdated agent and update.agent: now, and keeps the cluster ready", async () => {
-  const harness = await reporting("shop-0", { safetyLevel: undefined });
+test("names an outdated agent and its risks, and keeps the cluster ready", async () => {
+  const harness = await reporting("shop-0", { safetyLevel: 3 });
   expect(harness.condition("AgentsPatched")).toMatchObject({
     status: "False",
     reason: "DataSafetyFixMissing",
-    message: expect.stringMatching(/missing on shop-0: .* Set spec\.update\.agent: now/),
+    message: expect.stringMatching(/missing on shop-0: .*keeps its open sessions/),
   });
-  expect(harness.condition("OnlyVotersAcknowledge")?.status).toBeUndefined();
   expect(harness.condition("Ready")?.status).toBe("True");
 });
 

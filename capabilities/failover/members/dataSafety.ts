@@ -12,11 +12,14 @@ import {
 /** A condition is left out while no agent can vouch for it. */
 export function buildDataSafetyConditions({
   members,
-  cluster,
+  observed,
 }: ClusterStatusContext): readonly ConditionFinding[] {
   const agents = members.all.flatMap(({ member, kind }) => (kind === "witness" ? [] : (member ?? [])));
   if (agents.length === 0) return [];
-  return [...onlyVotersAcknowledge(agents, members.leader), agentsPatched(agents, cluster.spec.update.agent)];
+  return [
+    ...onlyVotersAcknowledge(agents, members.leader),
+    agentsPatched(agents, observed.rollout?.agentUpdate?.waitsFor),
+  ];
 }
 
 /** Former primaries count too: a failover is when the finding matters most. */
@@ -41,15 +44,12 @@ function onlyVotersAcknowledge(
     : [];
 }
 
-function agentsPatched(agents: readonly MemberStatus[], policy: "lazy" | "window" | "now"): ConditionFinding {
+function agentsPatched(agents: readonly MemberStatus[], waitsFor: string | undefined): ConditionFinding {
   const outdated = agents.filter((agent) => listUnfixedRisks(agent).length > 0);
   if (outdated.length === 0)
     return trueCondition("AgentsPatched", "All reachable agents have every data-safety fix.");
   const risks = [...new Set(outdated.flatMap(listUnfixedRisks))].join("; ");
-  const remedy =
-    policy === "now"
-      ? "spec.update.agent: now is set; status.rollout shows what their replacement is waiting for."
-      : "Set spec.update.agent: now to replace the agents. The primary switches over, and MySQL is not restarted.";
-  const message = `Data-safety fixes are missing on ${joinInstanceNames(outdated)}: ${risks}. ${remedy}`;
+  const progress = waitsFor === undefined ? "" : ` The agent update is waiting for ${waitsFor}.`;
+  const message = `Data-safety fixes are missing on ${joinInstanceNames(outdated)}: ${risks}.${progress}`;
   return falseCondition("AgentsPatched", "DataSafetyFixMissing", message);
 }

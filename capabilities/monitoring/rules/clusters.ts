@@ -238,7 +238,8 @@ export const CLUSTER_ALERTS: readonly AlertDefinition[] = [
     expr: `porpoise_cluster_trouble{$matchers,condition="AgentsPatched",reason="DataSafetyFixMissing"} == 1`,
     for: "15m",
     summary: `Agents of ${CLUSTER} lack a data-safety fix of the installed Porpoise release.`,
-    remedy: "Set spec.update.agent: now. The agents are replaced one at a time, and MySQL is not restarted.",
+    remedy:
+      "The agents are replaced automatically. The condition AgentsPatched says what that is waiting for.",
     runbookPage: "failover.md#agents-that-lack-a-data-safety-fix",
   },
   {

@@ -50,12 +50,23 @@ const cases: AgentUpdateCase[] = [
     step: "renew shop-0",
   },
   {
-    name: "does nothing with the lazy policy",
+    name: "leaves an agent that has every safety fix with the lazy policy",
     instances: [
       buildObservedInstance("shop-0", { status: { ...PRIMARY_MEMBER_STATUS, quorum, ...withBundle("a") } }),
     ],
     overrides: { policy: "lazy" },
     step: "nothing",
+  },
+  {
+    name: "does not switch over to a replica whose MySQL upgrade could then not be rolled back",
+    instances: [
+      buildObservedInstance("shop-0", {
+        status: { ...PRIMARY_MEMBER_STATUS, quorum, mysqlVersion: "8.4.2", ...withBundle("a") },
+      }),
+      buildObservedInstance("shop-1", { status: { mysqlVersion: "9.7.4", ...withBundle("b") } }),
+      buildObservedInstance("shop-2", { status: { mysqlVersion: "9.7.4", ...withBundle("b") } }),
+    ],
+    step: "wait: the MySQL upgrade of shop-0, which also updates its agent",
   },
   {
     name: "waits while every remaining voter is needed for quorum",

@@ -40,7 +40,7 @@ export interface RolloutInput {
 export type RolloutStep =
   | { readonly do: "nothing" }
   | ({ readonly do: "wait" } & RolloutDelay)
-  /** Only pools that need user action remain, so other work may proceed. */
+  /** Only restarts that need user action remain, so other work may proceed. */
   | { readonly do: "pause"; readonly waitsFor: string }
   | { readonly do: "restart"; readonly instance: ObservedInstance; readonly reason: string }
   | { readonly do: "switchover"; readonly from: ObservedInstance; readonly reason: string };
@@ -54,7 +54,8 @@ export function decideRolloutStep(input: RolloutInput): RolloutStep {
   const all = [...restarts.outdated.keys()];
   if (all.length === 0) return { do: "nothing" };
   const due = selectRestartableInstances(all, strategy);
-  if (due.length === 0) return wait(`the pods of ${joinInstanceNames(all)} to be deleted manually`);
+  if (due.length === 0)
+    return { do: "pause", waitsFor: `the pods of ${joinInstanceNames(all)} to be deleted manually` };
   const blocked = due.filter(isMemberPodBlocked);
   // A blocked voter is never skipped, because a source must not run a newer version than its replicas.
   const first = blocked.find(({ kind }) => kind !== "learner");

@@ -110,7 +110,7 @@ test.each([
     "now" as const,
     ["renew shop-2 new", "renew shop-1 new", "renew shop-0 new"],
   ],
-  ["by default, a Porpoise upgrade does not update running agents", undefined, []],
+  ["by default, agents that have every safety fix are not replaced", undefined, []],
 ])("%s", async (_, agent, asked) => {
   await harness.createReadyCluster(agent === undefined ? {} : { update: { agent } });
   const bundle = { code: Buffer.from("agent"), sha256: "new" };

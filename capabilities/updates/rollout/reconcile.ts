@@ -16,7 +16,7 @@ import type { ObservedClusterState, RolloutProgress } from "../../core/reconcile
 import { parseDurationMs } from "../../../api/kinds/duration";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import { formatRfc3339 } from "../../../lib/kube/time";
-import type { RolloutPacing } from "./pacing";
+import type { RolloutDelay, RolloutPacing } from "./pacing";
 import { checkReplacement, getTemplateHold } from "../../core/restarts/preflight/check";
 import { deleteTrialPods } from "../../core/restarts/preflight/trial";
 import { getInstancePodRef } from "../../core/cluster/objects";
@@ -38,25 +38,31 @@ export async function reconcileRollout(context: ReconcileContext): Promise<Parti
   const upToDatePods = upToDate.map(({ name }) => resourceNames.pod(name));
   await deleteTrialPods(context, upToDatePods);
   const restartResult = await restartNext(context);
-  const result =
-    restartResult === undefined || restartResult.isPaused
-      ? ((await updateNextAgent(context)) ?? restartResult)
-      : restartResult;
-  const { waitsFor, restarted, needsApproval, awaitsWindow } = result ?? {};
+  const agentUpdate = await updateNextAgent(context, restartResult);
+  const { waitsFor, restarted, needsApproval, awaitsWindow } = restartResult ?? {};
   const pauseFlags = { ...(needsApproval && { needsApproval }), ...(awaitsWindow && { awaitsWindow }) };
   const since = outdated.length > 0 && {
     since: context.cluster.status?.rollout?.since ?? formatRfc3339(context.now),
   };
   const preflightProblem = restartResult?.preflightProblem;
   return {
-    rollout: { outdated, isOnDelete, waitsFor, restarted, preflightProblem, ...pauseFlags, ...since },
+    rollout: {
+      outdated,
+      isOnDelete,
+      waitsFor,
+      restarted,
+      preflightProblem,
+      agentUpdate,
+      ...pauseFlags,
+      ...since,
+    },
   };
 }
 
 const toWaitResult = ({
   do: _,
   ...rest
-}: Extract<RolloutStep | AgentUpdateStep, { readonly do: "wait" }>): StepResult => rest;
+}: Extract<RolloutStep | AgentUpdateStep, { readonly do: "wait" }>): RolloutDelay => rest;
 
 function readPacing({ cluster, now, observed }: ReconcileContext): RolloutPacing {
   const { canary, settle, primary } = cluster.spec.update;
@@ -144,19 +150,36 @@ async function requestSwitchover(context: ReconcileContext, from: ObservedInstan
     : `${from.name} to switch over: ${response.reason}`;
 }
 
-const isAgentUpdateDue = ({ cluster, observed, now }: ReconcileContext): boolean =>
-  observed.needsCurrentAgents ??
-  (cluster.spec.update.agent === "window" && describeMaintenanceWindowWait(cluster, now) === undefined);
+/** A rolling restart goes first, unless it is paused or waits for its window. A canary that awaits approval holds it. */
+function describeRestartInProgress(restart: StepResult | undefined): string | undefined {
+  if (restart === undefined || restart.isPaused || restart.awaitsWindow) return undefined;
+  return restart.waitsFor ?? "the rolling restart to finish";
+}
 
-async function updateNextAgent(context: ReconcileContext): Promise<StepResult | undefined> {
+async function updateNextAgent(
+  context: ReconcileContext,
+  restart: StepResult | undefined,
+): Promise<RolloutDelay | undefined> {
   const { cluster, members, bundle, bundleSentAtByPod, observed } = context;
   const { credentials } = observed;
-  if (findWait(context, "memberChange") !== undefined || !bundle || !credentials) return undefined;
-  const { primary: primaryPolicy } = cluster.spec.update;
-  const policy = isAgentUpdateDue(context) ? "now" : cluster.spec.update.agent;
+  if (!bundle || !credentials) return undefined;
+  const { update, maintenance } = cluster.spec;
   const now = context.now.getTime();
-  const own = { members, sha256: bundle.sha256, policy, primaryPolicy, sentAtByPod: bundleSentAtByPod, now };
-  const step = decideAgentUpdateStep({ ...own, pendingDisruption: describePendingDisruption(context) });
+  const step = decideAgentUpdateStep({
+    members,
+    sha256: bundle.sha256,
+    policy: observed.needsCurrentAgents ? "now" : update.agent,
+    primaryPolicy: update.primary,
+    windowWait: maintenance?.windows?.length
+      ? describeMaintenanceWindowWait(cluster, context.now)
+      : undefined,
+    pendingDisruption:
+      describeRestartInProgress(restart) ??
+      findWait(context, "memberChange") ??
+      describePendingDisruption(context),
+    sentAtByPod: bundleSentAtByPod,
+    now,
+  });
   if (step.do === "nothing") return undefined;
   if (step.do === "wait") return toWaitResult(step);
   const { name, pod } = step.instance;

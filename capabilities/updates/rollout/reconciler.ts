@@ -3,6 +3,7 @@ import type { Reconciler } from "../../core/reconciler/reconciler";
 import { REQUEUE_DEGRADED_MS } from "../../core/reconciler/requeueDelays";
 import type { ObservedClusterState } from "../../core/reconciler/observed";
 import { stalledCondition, type ClusterStatus } from "../../core/reconciler/statusFacts";
+import type { RolloutDelay } from "./pacing";
 import { reconcileRollout } from "./reconcile";
 
 /** Runs late, when the state of the members and any membership change are known. */
@@ -49,11 +50,15 @@ export const rolloutReconciler: Reconciler = {
       : [];
   },
   requeueAfterMs(after, observed) {
-    const { waitsFor, isOnDelete, needsApproval, awaitsWindow } = observed.rollout ?? {};
-    const isRenewing = waitsFor !== undefined && !isOnDelete && !needsApproval && !awaitsWindow;
-    return after.phase === "Ready" && isRenewing ? REQUEUE_DEGRADED_MS : undefined;
+    const { waitsFor, isOnDelete, agentUpdate, ...restarts } = observed.rollout ?? {};
+    const isRestarting = waitsFor !== undefined && !isOnDelete && endsSoon(restarts);
+    const isRenewing = agentUpdate !== undefined && endsSoon(agentUpdate);
+    return after.phase === "Ready" && (isRestarting || isRenewing) ? REQUEUE_DEGRADED_MS : undefined;
   },
 };
+
+const endsSoon = ({ needsApproval, awaitsWindow }: Partial<RolloutDelay>): boolean =>
+  !needsApproval && !awaitsWindow;
 
 /** Reports how many instances are up to date, and what the next restart or agent update is waiting for. */
 function buildRolloutStatus({
@@ -64,7 +69,7 @@ function buildRolloutStatus({
   const revision = wanted[0]?.target?.revision;
   if (revision === undefined || !found) return undefined;
   const total = wanted.length;
-  const { outdated, waitsFor, since } = found;
+  const { outdated, waitsFor = found.agentUpdate?.waitsFor, since } = found;
   return {
     revision,
     updated: total - outdated.length,

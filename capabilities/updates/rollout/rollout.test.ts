@@ -17,7 +17,7 @@ function input(wanted: ObservedInstance[], overrides: Partial<RolloutInput> = {}
 }
 
 function formatStep(step: RolloutStep): string {
-  if (step.do === "wait") return `wait: ${step.waitsFor}`;
+  if (step.do === "wait" || step.do === "pause") return `${step.do}: ${step.waitsFor}`;
   if (step.do === "restart") return `restart ${step.instance.name}: ${step.reason}`;
   return step.do === "switchover" ? `hand over ${step.from.name}` : "nothing";
 }
@@ -282,7 +282,7 @@ const rows: Row[] = [
       buildObservedInstance("shop-1", OUTDATED_REVISION),
     ],
     overrides: { strategy: "onDelete" },
-    step: "wait: the pods of shop-0, shop-1 to be deleted manually",
+    step: "pause: the pods of shop-0, shop-1 to be deleted manually",
   },
 ];
 

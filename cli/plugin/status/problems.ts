@@ -54,7 +54,7 @@ const ACTION_BY_REASON: Readonly<Record<ClusterReason, string>> = {
   SharedZone: "spread the members across more zones",
   OneZone: "bring up an instance in another zone",
   ExternalAcknowledger: "make the external replica asynchronous",
-  DataSafetyFixMissing: "set spec.update.agent to now",
+  DataSafetyFixMissing: "the agents are replaced automatically; see status.rollout.waitingFor",
   LossyAsync: "set spec.topology to raft if a failover must not lose commits",
   ReadOnly:
     "if spec.readOnly is set, set it to false to accept writes; otherwise, see status.replicaOf.message",
