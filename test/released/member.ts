@@ -89,9 +89,12 @@ export class ReleasedMember implements InstanceClusterContext {
     await waitUntil("it serves", async () => (await instance.status()).ready, START_MS);
   }
 
-  /** Runs `work` in a session of the application account. */
-  async withSession<T>(work: (withSession: RunStatement) => Promise<T>): Promise<T> {
-    const { username: user, password, database } = this.options.fixtures.secret(`${this.name}-app`);
+  /** Runs `work` in a session of the account in `secret`, by default the application's. */
+  async withSession<T>(
+    work: (withSession: RunStatement) => Promise<T>,
+    secret = `${this.name}-app`,
+  ): Promise<T> {
+    const { username: user, password, database } = this.options.fixtures.secret(secret);
     const where = { host: this.options.host, port: LOOPBACK_PORTS.mysql, ssl: { rejectUnauthorized: false } };
     const connection = await createConnection({ ...where, user, password, database });
     try {
