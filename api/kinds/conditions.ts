@@ -74,6 +74,7 @@ export const CONDITION_REASONS = {
     "Unschedulable",
     "ImagePull",
     "PreflightFailed",
+    "PodsTooOld",
     "ContainerFailing",
     "AgentUnreachable",
     "RestoreFailed",

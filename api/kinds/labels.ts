@@ -53,6 +53,8 @@ export const ANNOTATION = {
   /** On Secret `<c>-app`: the namespace that its host names were written for. */
   namespace: "porpoise.dev/namespace",
   revision: "porpoise.dev/revision",
+  /** On a member's pod: the Porpoise release that created it. Absent up to 0.6.0. */
+  release: "porpoise.dev/release",
   /** On a member's pod: the MySQL image that Porpoise requested, before any webhook rewrote it. */
   requestedImage: "porpoise.dev/requested-image",
   clusterId: "porpoise.dev/cluster-id",

@@ -3,7 +3,13 @@ import { LABEL } from "../../api/kinds/labels";
 import { COMPONENT_IMAGES } from "../../api/mysql/images";
 import type { KubeObject } from "../../lib/kube/objects";
 import { parseInstallOptions } from "../install/options";
-import { isWebhookConfiguration, type InstallOptions, type KubernetesManifest } from "../install/manifest";
+import { POD_ENV } from "../../api/wire/paths";
+import {
+  APP_VERSION_LABEL,
+  isWebhookConfiguration,
+  type InstallOptions,
+  type KubernetesManifest,
+} from "../install/manifest";
 import { buildInstallManifests } from "../install/buildManifests";
 import { FakeCliKubeApi, CliTestHarness } from "../../test/kit/plugin/cliHarness";
 import { readSamplePeprBuild } from "../../test/samples/peprBuild";
@@ -98,6 +104,45 @@ test.each([
   const answer = await new Administrator().runCommand(...line);
   expect(answer.err).toContain(message);
   expect(answer.code).toBe(code);
+});
+
+/** Installs Porpoise beside one MySQL pod of 0.5.0 and one of a later release. */
+async function installWithOlderPod(): Promise<Administrator> {
+  const ann = new Administrator();
+  await ann.runCommand("install");
+  const labels = { [LABEL.managedBy]: "porpoise", [LABEL.component]: "instance", [LABEL.cluster]: "shop" };
+  for (const [name, ...variables] of [
+    ["shop-0-0", POD_ENV.instance],
+    ["shop-1-0", POD_ENV.instance, POD_ENV.podUid],
+  ] as const) {
+    const spec = { containers: [{ name: "mysql", env: variables.map((one) => ({ name: one })) }] };
+    ann.api.put({ apiVersion: "v1", kind: "Pod", metadata: { name, namespace: "retail", labels }, spec });
+  }
+  return ann;
+}
+
+test.each(["upgrade", "install"])(
+  "%s lists the pods from before 0.6.0 and changes nothing",
+  async (command) => {
+    const ann = await installWithOlderPod();
+    for (const deployment of ann.api.all("Deployment"))
+      ann.api.put({
+        ...deployment,
+        metadata: { ...deployment.metadata, labels: { [APP_VERSION_LABEL]: "0.5.0" } },
+      });
+    const stored = () =>
+      [...ann.api.objects.values()].filter(({ kind }) => kind !== "SelfSubjectAccessReview");
+    const before = structuredClone(stored());
+    const { err, code } = await ann.runCommand(command);
+    expect(err).toContain("retail/shop-0-0 of cluster shop");
+    expect(err).not.toContain("shop-1-0");
+    expect([code, stored()]).toEqual([1, before]);
+  },
+);
+
+test("install repairs an installation of the same release despite older pods", async () => {
+  const ann = await installWithOlderPod();
+  expect(await ann.runCommand("install")).toMatchObject({ code: 0, err: "" });
 });
 
 test("install reports missing permissions before it changes anything", async () => {

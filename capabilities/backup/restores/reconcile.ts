@@ -47,6 +47,7 @@ import {
   type RestoreRecordStore,
 } from "./kind";
 import { findStoreVolumeNodes } from "./storeAffinity";
+import { describeOlderPodsWait } from "../../core/cluster/pods/olderPods";
 import { listRevokedClusterIds } from "../../core/cluster/lifecycle/identity";
 import { joinInstanceNames } from "../../core/reconciler/statusFacts";
 import { commitDataSwap, revokeDataSwap, revokeOrphanedDataSwap } from "./commit";
@@ -415,7 +416,11 @@ async function cleanUpDeletedRestore(
  * cloning.
  */
 function findBlockingActivity(context: ReconcileContext, isUrgent = false): string | undefined {
-  return findWait(context, isUrgent ? "revert" : "fullRestore") ?? describePendingDisruption(context);
+  return (
+    describeOlderPodsWait(context.observed.instances) ??
+    findWait(context, isUrgent ? "revert" : "fullRestore") ??
+    describePendingDisruption(context)
+  );
 }
 
 function buildSwapInput(context: ReconcileContext, restore: MySQLRestore): DataSwapInput {

@@ -65,6 +65,8 @@ export interface ObservedInstance {
     readonly terminating: boolean;
     /** The pod is terminating, but its kubelet is not completing that, usually because the node is down. */
     readonly isStuckTerminating?: true;
+    /** The pod is from before the previous release (pods/olderPods.ts). */
+    readonly isTooOld?: true;
     /** No main container has run yet. A pod that waits for a volume or a scheduler reports no error. */
     readonly neverStarted?: true;
     /** Why the pod is not running, such as Unschedulable, with the message from Kubernetes. */

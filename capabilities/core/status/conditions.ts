@@ -67,7 +67,7 @@ function selectWorstFinding(
 
 /**
  * Ready takes the reason of the first unhealthy condition. Having only one or two instances, a pending
- * restart or a deferred deletion does not affect it: the cluster is serving, and `kubectl wait` must return.
+ * restart, older pods or a deferred deletion does not affect it: the cluster is serving, and `kubectl wait` must return.
  */
 function buildReadyCondition(
   { members, cluster }: ClusterStatusContext,
@@ -75,7 +75,7 @@ function buildReadyCondition(
 ): ConditionFinding {
   const isStuck = parts.find(
     ({ type, status, reason }) =>
-      type === "Stalled" && status === "True" && !["Protected", "FinalBackup"].includes(reason),
+      type === "Stalled" && status === "True" && !["Protected", "FinalBackup", "PodsTooOld"].includes(reason),
   );
   const first = ["Available", "Replicating", "TLSValid"]
     .map((type) => parts.find((part) => part.type === type))

@@ -8,6 +8,7 @@ import {
   type DeclaredMember,
 } from "../../../api/kinds/members";
 import { parseInstanceOrdinal } from "../../../api/kinds/names";
+import { isPodTooOld } from "../../../api/kinds/olderPods";
 import { getUsableMemory } from "../../../api/plan/resize";
 import { parseOptionsJson, STARTUP_OPTIONS_ANNOTATION } from "../../core/cluster/options/startupOptions";
 import type { Pod, StatefulSet } from "../../../lib/kube/objects";
@@ -68,6 +69,7 @@ export function observeMemberPod(name: string, pods: readonly Pod[], now: Date):
     ...(revision !== undefined && { revision }),
     ...observeMysqlContainer(found),
     ...observeOomKill(found),
+    ...(isPodTooOld(found) && { isTooOld: true }),
   };
 }
 

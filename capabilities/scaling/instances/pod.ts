@@ -9,6 +9,7 @@ import type {
   V1Volume,
 } from "@kubernetes/client-node";
 import { AGENT_PORT, AGENT_HEALTH_PORT, MYSQL_PORT } from "../../../api/wire/agent";
+import { PORPOISE_VERSION } from "../../../api/generated/version";
 import { ANNOTATION, LABEL, buildClusterLabels } from "../../../api/kinds/labels";
 import { INSTANCES_GROUP, type DeclaredMember } from "../../../api/kinds/members";
 import { getMysqlMemoryBytes } from "../../../api/kinds/mysqlcluster";
@@ -102,6 +103,7 @@ export function buildMemberPodTemplate(input: MemberPodInput): V1PodTemplateSpec
       labels: buildMemberLabels(cluster.metadata.name, member),
       annotations: {
         [ANNOTATION.revision]: computePodRevision(input),
+        [ANNOTATION.release]: PORPOISE_VERSION,
         [ANNOTATION.requestedImage]: resolveComponentImage("engine", cluster.spec, settings.images),
         ...options,
       },

@@ -41,6 +41,8 @@ import {
 } from "./observe";
 import { computePodRevision, type MemberPodInput } from "./pod";
 import { holdsEmptyDirData, computeEmptyDirMaxUnavailable } from "./emptyDirStorage";
+import { holdStatefulSets } from "./heldStatefulSets";
+import { describeOlderPodsWait } from "../../core/cluster/pods/olderPods";
 import { terminateLingeringPods } from "./lingering";
 import { updateAutoscalerAnnotations } from "./nodeAutoscalers";
 import { explainImagePullFailures } from "./pullSecrets";
@@ -87,7 +89,15 @@ export async function reconcileInstances(context: ReconcileContext): Promise<Par
   const existing = new Map(sets.map((set) => [set.metadata.name, set]));
   const existingMembers = sets.map((set) => inferMemberFromStatefulSet(name, set));
   const { added, removed } = diffMembers(existingMembers, declared);
-  const { built, pending } = buildStatefulSets(context, declared, { existing, pods });
+  const olderPodsWait = describeOlderPodsWait(
+    [...declared, ...removed].map((member) => ({ pod: observeMemberPod(member.name, pods, context.now) })),
+  );
+  const { built: unchecked, pending } = buildStatefulSets(context, declared, { existing, pods });
+  const desired = [...unchecked, ...[...pending.values()].map((update) => update.desired)];
+  const built =
+    olderPodsWait === undefined
+      ? unchecked
+      : ((await holdStatefulSets(context, desired, { existing, pods }).catch(defer)) ?? []);
   built.filter((set) => added.has(set.metadata.name)).forEach((set) => applier.forget(set));
   const hasDeletedVoterVolume = declared.some(({ name, kind }) => kind !== "learner" && deleted.has(name));
   const objects = [
@@ -115,7 +125,7 @@ export async function reconcileInstances(context: ReconcileContext): Promise<Par
     declared.map(async (member) => {
       const podRejection = refusals.get(member.name);
       const stored = { pods, existing: existing.get(member.name), podRejection };
-      const blockedBy = findPodPrerequisiteBlocker(context, applied, member);
+      const blockedBy = olderPodsWait ?? findPodPrerequisiteBlocker(context, applied, member);
       const isLeftover = await isLeftoverFromScaleIn(context, member, stored);
       const isBeingRemoved = isLeftover || isOldVoterBeingReplaced(context, member);
       const volumeDeleted = deleted.has(member.name) && !isLeftover;

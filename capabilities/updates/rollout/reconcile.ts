@@ -21,6 +21,7 @@ import { checkReplacement, getTemplateHold } from "../../core/restarts/preflight
 import { deleteTrialPods } from "../../core/restarts/preflight/trial";
 import { getInstancePodRef } from "../../core/cluster/objects";
 import { findAgentEndpoint } from "../../core/lookups/agentEndpoint";
+import { describeOlderPodsWait } from "../../core/cluster/pods/olderPods";
 import { findWait } from "../../core/status/findWait";
 
 type StepResult = Pick<
@@ -174,6 +175,7 @@ async function updateNextAgent(
       ? describeMaintenanceWindowWait(cluster, context.now)
       : undefined,
     pendingDisruption:
+      describeOlderPodsWait(observed.instances) ??
       describeRestartInProgress(restart) ??
       findWait(context, "memberChange") ??
       describePendingDisruption(context),

@@ -3,6 +3,7 @@ import type { Reconciler } from "../../core/reconciler/reconciler";
 import { REQUEUE_DEGRADED_MS } from "../../core/reconciler/requeueDelays";
 import type { ObservedClusterState } from "../../core/reconciler/observed";
 import { stalledCondition, type ClusterStatus } from "../../core/reconciler/statusFacts";
+import { buildOlderPodsConditions } from "../../core/cluster/pods/olderPods";
 import type { RolloutDelay } from "./pacing";
 import { reconcileRollout } from "./reconcile";
 
@@ -39,9 +40,12 @@ export const rolloutReconciler: Reconciler = {
   runsOnlyWhen: "running",
   reconcile: reconcileRollout,
   status: ({ observed }) => ({ rollout: buildRolloutStatus(observed) }),
-  conditions({ observed }) {
+  conditions(facts) {
+    const { observed } = facts;
     const problem = observed.rollout?.preflightProblem ?? observed.archive?.preflightProblem;
-    return problem === undefined ? [] : [stalledCondition("PreflightFailed", problem)];
+    return problem === undefined
+      ? buildOlderPodsConditions(facts)
+      : [stalledCondition("PreflightFailed", problem)];
   },
   events({ observed }) {
     const { restarted } = observed.rollout ?? {};

@@ -1,3 +1,4 @@
+import { PREVIOUS_RELEASE } from "../../../api/kinds/olderPods";
 import {
   CONTROLLER_DEPLOYMENT_NAME,
   type InstallOptions,
@@ -14,6 +15,7 @@ import {
   fetchInstalledRelease,
   getReleaseFromDeployment,
 } from "../installation/release";
+import { assertNoOlderPods } from "../installation/olderPods";
 import { assertInstallPermissions } from "../installation/permissions";
 import type { InstallableRelease } from "../product";
 import {
@@ -53,7 +55,7 @@ export const buildOperatorUpgradeCommand = (product: InstallableRelease): CliCom
     help: "Upgrade the installed operator to this release",
     flags: FLAGS,
     description: [
-      "The upgrade does not restart MySQL. Only the webhook port and the image that runs Porpoise are carried over, so repeat any other settings that you installed with.",
+      `The upgrade does not restart MySQL, and is refused while a MySQL pod from before Porpoise ${PREVIOUS_RELEASE} is running. Only the webhook port and the image that runs Porpoise are carried over, so repeat any other settings that you installed with.`,
     ],
     examples: `
 # Upgrade Porpoise in the current context
@@ -93,9 +95,11 @@ export async function installOperator(
   const desired = await addDetectedApiServerPorts(api, kept, environment["PORPOISE_API_SERVER_PORTS"]);
   await assertNamespacesExist(api, desired.namespaces);
   const manifests = buildManifests(desired);
-  print(
-    `context ${context}: ${describeReleaseChange(await fetchInstalledRelease(api), getReleaseFromDeployment(findControllerDeployment(manifests)))}`,
-  );
+  const installed = await fetchInstalledRelease(api);
+  const release = getReleaseFromDeployment(findControllerDeployment(manifests));
+  // An installation that Helm or kubectl has upgraded must remain repairable.
+  if (installed?.version !== release.version) await assertNoOlderPods(api, desired.namespaces);
+  print(`context ${context}: ${describeReleaseChange(installed, release)}`);
   await deployOperator(api, manifests, print);
   print(
     `Porpoise is installed${describeWatchedNamespaces(desired)}. Next, apply a MySQLCluster, for example examples/cluster.yaml`,
