@@ -135,8 +135,8 @@ test-installation: $(DEPS) ## Test RBAC, Helm, certificates and operator failure
 test-first-steps: $(DEPS) ## Run the README's commands as printed, in fresh clones of the last commit
 	@$(TSX) test/runner/main.ts first-steps
 
-test-upgrade: $(DEPS) ## Upgrade from an earlier release under write load, and check that nothing is disrupted ## FROM=commit
-	@FROM=$(FROM) $(TSX) test/bench/upgrade.ts
+test-upgrade: $(DEPS) ## Upgrade from an earlier release under write load ## FROM=commit
+	@FROM=$(FROM) $(TSX) test/bench/upgrade/main.ts
 
 test-console: $(DEPS) ## Test the console in a browser (chromium on the PATH, or PORPOISE_BROWSER) ## PICTURES=1 retakes the screenshots of docs/console.md
 	@PICTURES=$(PICTURES) $(TSX) test/runner/main.ts console

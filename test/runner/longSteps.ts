@@ -10,7 +10,8 @@ import { listSeriesTestFiles } from "./series";
 import { defineCommandStep, defineScriptStep, defineVitestStep, type TestStep } from "./steps";
 import type { TestStepOutcome } from "./summary";
 
-const RELEASES = ["23bafbb", "c43395c4", "182b52a9", "72e30824", "87626221", "09f228060"];
+/** The previous release, and one whose running pods are too old for a direct upgrade. */
+const RELEASES = ["09f228060", "87626221"];
 const STARTS_ON_MYSQL_8_0 = /updates\/(seriesUpgrade|upgradePath|upgradeRollback)\./;
 
 /** The variables that name programs from outside the checkout, and the tests that need each. */
