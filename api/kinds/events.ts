@@ -51,6 +51,9 @@ export const EVENT_TYPE_BY_REASON = {
   Refused: "Warning",
   // Accounts and databases.
   Dropped: "Normal",
+  Locked: "Normal",
+  DefinerKept: "Warning",
+  ObjectsBroken: "Warning",
   // One-off actions: backups, restores, operations and scheduled runs.
   Queued: "Normal",
   Succeeded: "Normal",

@@ -72,3 +72,32 @@ test.each([
     );
   },
 );
+
+test.each([
+  [
+    { allowedNamespaces: ["a", "b"] },
+    { allowedNamespaces: ["b"] },
+    ["lock the accounts of MySQLUsers in: a"],
+  ],
+  [
+    { trustedNamespaces: ["*"] },
+    { trustedNamespaces: ["a"] },
+    ["lock the accounts of MySQLUsers in: all unlisted namespaces"],
+  ],
+  [
+    { trustedNamespaces: ["a"] },
+    { allowedNamespaces: ["*"] },
+    ["revoke the roles and privileged grants of MySQLUsers in: a"],
+  ],
+  [{ allowedNamespaces: ["a"] }, { trustedNamespaces: ["a"] }, []],
+  [{ trustedNamespaces: ["a"] }, { trustedNamespaces: ["*"] }, []],
+])("the plan for changing %j to %j says what happens to accounts", async (before, after, expected) => {
+  const problems = await clusterAdmission.review(
+    buildShopCluster(after),
+    buildShopCluster(before),
+    createReader([]),
+  );
+  expect(problems.map(({ message }) => message).filter((line) => line.includes("MySQLUsers"))).toEqual(
+    expected,
+  );
+});

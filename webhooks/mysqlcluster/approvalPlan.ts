@@ -1,4 +1,4 @@
-/** Describes the approvals that end when namespaces are removed from a cluster's lists (docs/adr/0080). */
+/** Describes the approvals and the access of accounts that end when namespaces are removed from a cluster's lists (docs/adr/0080). */
 import { formatQualifiedName, evaluateApprovals } from "../../api/kinds/approvals";
 import { listRemovedNamespaces, listsNamespace, NAMESPACE_WILDCARD } from "../../api/kinds/listedNamespaces";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
@@ -57,4 +57,40 @@ export function describeEndingApprovals({
     ...formatPlanList({ label: "approvals that end", items, separator: ", ", suffix: "" }),
     "irreversible: listing a namespace again restores no approval; change the passwords that it received",
   ].map((line) => createPlanEntry(["spec", "allowedNamespaces"], line));
+}
+
+/** The controller applies the lists to existing MySQLUsers too (capabilities/accounts/users/restrictions.ts). */
+export function describeRestrictedAccounts({ next, previous }: ClusterAdmissionChange): ValidationProblem[] {
+  if (previous === undefined) return [];
+  const { trustedNamespaces: trusted = [] } = next.spec ?? {};
+  const distrusted = (previous.spec?.trustedNamespaces ?? []).filter(
+    (one) => !trusted.includes(one) && !trusted.includes(NAMESPACE_WILDCARD),
+  );
+  const removed = listRemovedNamespaces(next, previous);
+  const describe = (field: string, label: string, entries: readonly string[], wildcard: string) => {
+    const items = entries.flatMap((one) =>
+      one === NAMESPACE_WILDCARD ? wildcard : one === next.metadata.namespace ? [] : one,
+    );
+    const named =
+      items.length > MAX_NAMED_APPROVALS
+        ? [...items.slice(0, MAX_NAMED_APPROVALS), `${items.length - MAX_NAMED_APPROVALS} more`]
+        : items;
+    const lines =
+      items.length === 0 ? [] : formatPlanList({ label, items: named, separator: ", ", suffix: "" });
+    return lines.map((line) => createPlanEntry(["spec", field], line));
+  };
+  return [
+    ...describe(
+      "allowedNamespaces",
+      "lock the accounts of MySQLUsers in",
+      removed,
+      "all unlisted namespaces",
+    ),
+    ...describe(
+      "trustedNamespaces",
+      "revoke the roles and privileged grants of MySQLUsers in",
+      distrusted.filter((one) => !removed.includes(one)),
+      "all untrusted namespaces",
+    ),
+  ];
 }

@@ -16,7 +16,7 @@ import { getImageSource, getCurrentAdoptedImage } from "../../api/mysql/catalog"
 import { resolveComponentImage } from "../../api/mysql/images";
 import { hasWaiver } from "../../api/kinds/waivers";
 import { formatCount } from "../../utils/formatCount";
-import { describeEndingApprovals } from "./approvalPlan";
+import { describeEndingApprovals, describeRestrictedAccounts } from "./approvalPlan";
 import { describeClonesAfterRestart } from "./emptyDir";
 import { describeWriteDowntime } from "./downtime";
 import { describeVolumeReplacements, describeVolumeExpansions } from "./volumePlan";
@@ -65,6 +65,7 @@ export function describeClusterChange({
     ...steps.flatMap((step) => describeLifecycleStep(step, name)),
     ...describeOnlineChanges(steps, specs),
     ...describeEndingApprovals({ next, previous, facts }),
+    ...describeRestrictedAccounts({ next, previous, facts }),
     ...describeProxyChange(name, specs),
     ...describeVolumeExpansions(steps),
     ...describeExtraVolumeChanges(specs, namespace),

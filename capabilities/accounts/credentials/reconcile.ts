@@ -78,7 +78,7 @@ export async function reconcileCredentials(
     ...buildAppSecretPatch(updated, authority, own),
     ...buildSplitKeysPatch(updated, endpoint, findSplitAddress(cluster, settings, endpoint.host)),
   };
-  await Promise.all([
+  const [storedRoot, storedApp] = await Promise.all([
     updateManagedSecret(context, root, { data: buildLoginPatch(root, logins.root) }),
     updateManagedSecret(context, app, { annotations, data: Object.keys(data).length > 0 ? data : undefined }),
     updateManagedSecret(context, system, { annotations: diffIdentityAnnotations(system, context, false) }),
@@ -88,7 +88,7 @@ export async function reconcileCredentials(
     ...findCredentialSecretProblems({ root, app, system }),
     ...(sourceMismatch !== undefined && { sourceMismatch }),
   };
-  return { applicationHost: endpoint.host, secretProblems };
+  return { applicationHost: endpoint.host, secretProblems, loginSecrets: [storedApp, storedRoot] };
 }
 
 /** Returns the application's user name and database from `spec.bootstrap.init`. */
@@ -104,9 +104,9 @@ async function updateManagedSecret(
   { kube, cluster, name }: ReconcileContext,
   secret: Secret,
   change: SecretChange = {},
-): Promise<void> {
-  if (secret.metadata.labels?.[LABEL.cluster] !== name) return;
-  await patchSecret(kube, secret, { ...change, ownerReferences: diffSecretOwners(cluster, secret) });
+): Promise<Secret> {
+  if (secret.metadata.labels?.[LABEL.cluster] !== name) return secret;
+  return patchSecret(kube, secret, { ...change, ownerReferences: diffSecretOwners(cluster, secret) });
 }
 
 /**

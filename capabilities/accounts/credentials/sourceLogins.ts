@@ -12,8 +12,13 @@ import { readSecret, decodeSecretValue } from "../../core/cluster/secrets/secret
 import type { ReconcileContext } from "../../core/reconciler/context";
 import { buildClusterRef } from "../../core/lookups/siteClients";
 import { resolveClusterReference } from "../../core/lookups/sourceCluster";
+import { COMPROMISE_KEY } from "../users/compromise";
 
-const LOGIN_KEYS = { app: ["username", "password", "database"], root: ["username", "password"] } as const;
+/** With the record of a compromise, a promotion gives the withdrawn password no overlap. */
+const LOGIN_KEYS = {
+  app: ["username", "password", "database", COMPROMISE_KEY],
+  root: ["username", "password", COMPROMISE_KEY],
+} as const;
 type AccountName = keyof typeof LOGIN_KEYS;
 
 /** The decoded values of each account's Secret, by key. */
@@ -78,7 +83,11 @@ export function describeLoginMismatch(
 ): string | undefined {
   const mismatched = (["app", "root"] as const)
     .filter((account) => secrets[account].metadata.labels?.[LABEL.cluster] !== clusterName)
-    .filter((account) => buildLoginPatch(secrets[account], logins[account]) !== undefined)
+    .filter((account) =>
+      Object.keys(buildLoginPatch(secrets[account], logins[account]) ?? {}).some(
+        (key) => key !== COMPROMISE_KEY,
+      ),
+    )
     .map((account) => secrets[account].metadata.name);
   return mismatched.length === 0
     ? undefined

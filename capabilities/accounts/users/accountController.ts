@@ -26,6 +26,7 @@ import { getClientCertificateSecretName } from "./clientCertificate";
 import { hasClusterAccountSettings, ClusterAccountRegistry, type ClusterAccountContext } from "./reconciler";
 import {
   getAccountResourceKey,
+  isUserResource,
   type AccountResource,
   type AccountResourceValidators,
   type UserResource,
@@ -33,12 +34,18 @@ import {
 import { reconcileClusterAccounts, type AccountReconcileDependencies } from "./reconcileAccounts";
 import { trackSecretWrites, type SecretsClient } from "./managedSecrets";
 import { getPasswordOverlapMs } from "./policy";
-import type { PasswordRecord } from "./passwords";
+import type { SecretsAccess } from "./restrictions";
 import { buildProxyLogin, ProxyAccountPublisher, type UserWithSecrets } from "./proxyAccounts";
-import { getConnectionSecretName, reconcileUserSecrets, type UserSecretsResult } from "./secrets";
+import {
+  discardUserSecrets,
+  getConnectionSecretName,
+  reconcileUserSecrets,
+  type PreparedUserLogin,
+  type UserSecretsResult,
+} from "./secrets";
 import type { ReplicatedLogin } from "./replicatedLogin";
 import { PasswordDistributor } from "./passwordDistributor";
-import { computeAccountRetryMs, classifyAccountApiFailure, type AccountApiFailure } from "./apiFailure";
+import { computeAccountRetryMs, classifyAccountApiFailure } from "./apiFailure";
 
 /** Failed reconciles are retried with exponential backoff, from 2 s up to 5 min. */
 const QUEUE_OPTIONS = {
@@ -80,6 +87,7 @@ interface UserTask {
   readonly user: UserResource;
   readonly access: ClusterAccountContext;
   readonly cluster: MySQLCluster | undefined;
+  readonly secretsAccess: SecretsAccess;
   readonly replicatedLogin?: ReplicatedLogin;
 }
 
@@ -91,6 +99,8 @@ export class AccountController {
   /** The latest known resource version of each Secret that a MySQLUser uses. */
   private readonly secretVersions = new Map<string, string>();
   private readonly userStates = new Map<string, UserState>();
+  /** The users whose Secrets must be discarded, even if `ensure: absent` is undone before the next reconcile. */
+  private readonly withdrawnUsers = new Map<string, UserResource>();
   /** The password hashes that MySQL has, by user. */
   private readonly appliedHashes = new Map<string, ReadonlySet<string>>();
   /** The time of the last reported drift correction, by resource. */
@@ -136,14 +146,18 @@ export class AccountController {
 
   onChanged(object: KubeObject): void {
     if (object.kind === "Secret") return this.handleSecretEvent(object);
-    this.resources.upsert(object as AccountResource);
-    if (this.hasChanged(object)) this.enqueue(getRecordClusterKey(object as AccountResource));
+    const resource = object as AccountResource;
+    const isCurrent = this.resources.upsert(resource);
+    if (!this.hasChanged(object)) return;
+    if (isCurrent && isUserResource(resource) && resource.spec.ensure === "absent") this.withdraw(resource);
+    this.enqueue(getRecordClusterKey(resource));
   }
 
   onDeleted(object: KubeObject): void {
     if (object.kind === "Secret") return this.handleSecretEvent(object, true);
     this.resources.remove(object as AccountResource);
     this.userStates.delete(getAccountResourceKey(object));
+    this.withdrawnUsers.delete(getAccountResourceKey(object));
     this.lastCorrectionTimes.delete(getAccountResourceKey(object));
     this.appliedHashes.delete(getAccountResourceKey(object));
     // Another resource may be waiting for the same MySQL name.
@@ -203,10 +217,10 @@ export class AccountController {
       ...(dependencies.log && { log: dependencies.log }),
       readCluster: (namespace, name) => dependencies.readCluster(namespace, name),
       getLoginKey: (source) => this.clusterRegistry.get(source)?.loginKey,
-      prepareSecrets: (user, access, replicatedLogin) =>
-        this.prepareSecrets({ user, access, cluster, replicatedLogin }),
-      areSecretsCurrent: (user: UserResource, access: ClusterAccountContext) =>
-        this.getCachedSecrets({ user, access, cluster }) !== undefined,
+      prepareSecrets: (user, access, options) => this.prepareSecrets({ user, access, cluster, ...options }),
+      areSecretsCurrent: (user, access, secretsAccess) =>
+        this.getCachedSecrets({ user, access, cluster, secretsAccess }) !== undefined,
+      withdraw: (user) => this.withdraw(user),
       distributeLogins: async (access: ClusterAccountContext, accounts: readonly UserWithSecrets[]) => {
         if (cluster)
           await this.proxies.publish(
@@ -220,7 +234,7 @@ export class AccountController {
       },
       onHashesApplied: (user: UserResource, hashes: readonly string[]) =>
         void this.appliedHashes.set(getAccountResourceKey(user), new Set(hashes)),
-      onReport: (report: AccountsReport) => this.clusterRegistry.recordAppliedLogins(key, report),
+      onReport: (report: AccountsReport) => this.clusterRegistry.recordReport(key, access, report),
       onStored: (object: AccountResource, over?: string) =>
         this.resources.recordWrite(withoutThirdPartyMetadata(object) as AccountResource, over),
       isNewCorrection: (object: AccountResource, at: string) => this.isNewCorrection(object, at),
@@ -234,6 +248,10 @@ export class AccountController {
     const hasSettings = hasClusterAccountSettings(access);
     if (hasSettings) this.clustersWithSettings.add(key);
     return hasSettings || hadSettings;
+  }
+
+  private withdraw(user: UserResource): void {
+    this.withdrawnUsers.set(getAccountResourceKey(user), user);
   }
 
   private enqueue(cluster: string): void {
@@ -254,6 +272,7 @@ export class AccountController {
   /** Returns the cached result unless it has expired or its inputs have changed. */
   private getCachedSecrets(task: UserTask): UserSecretsResult | undefined {
     const state = this.userStates.get(getAccountResourceKey(task.user));
+    if (this.withdrawnUsers.has(getAccountResourceKey(task.user))) return undefined;
     if (!state || this.dependencies.now().getTime() >= state.expiresAtMs) return undefined;
     const isSame =
       state.cacheKey === this.buildCacheKey(task, this.getSecretVersions(task.user), state.secretsResult);
@@ -281,7 +300,10 @@ export class AccountController {
       trackSecretWrites(this.dependencies.kube, onWrite),
     ).catch((error: unknown) => {
       failures = (before?.failures ?? 0) + 1;
-      return withFailure(before?.secretsResult, classifyAccountApiFailure(error, failures));
+      // The account keeps its passwords while the rest of its spec is still applied.
+      const failure = classifyAccountApiFailure(error, failures);
+      const previous = this.getPreviousLogin(user);
+      return previous ? { ...previous, failure } : { ...failure, failure };
     });
     const cacheKey = this.buildCacheKey(task, seenVersions, secretsResult);
     const ttlMs = failures > 0 ? computeAccountRetryMs(failures) : SECRET_CACHE_TTL_MS;
@@ -308,7 +330,7 @@ export class AccountController {
   }
 
   private buildCacheKey(
-    { user, access, cluster, replicatedLogin }: UserTask,
+    { user, access, cluster, replicatedLogin, secretsAccess }: UserTask,
     versions: ReadonlyMap<string, string>,
     prepared: UserSecretsResult,
   ): string {
@@ -319,13 +341,17 @@ export class AccountController {
       ...[[...versions], access.caBundle, access.host, access.port, access.splitAddress, passwords, tls],
       this.getAcceptedHashes(user).has(next ?? ""),
       replicatedLogin,
+      secretsAccess,
+      secretsAccess === "existing" && user.status?.hosts,
+      user.metadata.annotations?.[ANNOTATION.compromised],
     ]);
   }
 
   private async prepareSecretsUncached(
-    { user, access, cluster, replicatedLogin }: UserTask,
+    { user, access, cluster, replicatedLogin, secretsAccess }: UserTask,
     kube: SecretsClient,
   ): Promise<UserSecretsResult> {
+    await this.discardWithdrawnSecrets(user, kube);
     const { settings, now } = this.dependencies;
     const { passwords, tls } = cluster?.spec ?? {};
     const versions = this.getSecretVersions(user);
@@ -349,7 +375,8 @@ export class AccountController {
       acceptedHashes: this.getAcceptedHashes(user),
       hasCertificate: versions.get(getClientCertificateSecretName(user)) !== "",
       replicatedLogin,
-      ...this.getPreviousRecord(user),
+      secretsAccess,
+      previous: this.getPreviousLogin(user),
     };
     return reconcileUserSecrets({ ...context, isNewSecret }, user).catch((error: unknown) => {
       // The Secret existed after all, or was written concurrently.
@@ -364,12 +391,21 @@ export class AccountController {
     return new Set(hashes.filter((hash) => this.proxies.hasPropagated(getRecordClusterKey(user), hash)));
   }
 
-  /** Returns the password record last seen in the user's Secret. */
-  private getPreviousRecord(user: UserResource): { readonly previousRecord?: PasswordRecord } {
+  private async discardWithdrawnSecrets(user: UserResource, kube: SecretsClient): Promise<void> {
+    const key = getAccountResourceKey(user);
+    const withdrawn = this.withdrawnUsers.get(key);
+    if (!withdrawn && user.spec.ensure !== "absent") return;
+    this.userStates.delete(key);
+    await discardUserSecrets(kube, user);
+    if (this.withdrawnUsers.get(key) === withdrawn) this.withdrawnUsers.delete(key);
+  }
+
+  /** Returns what was last seen in the Secret of this very resource. */
+  private getPreviousLogin(user: UserResource): PreparedUserLogin | undefined {
     const state = this.userStates.get(getAccountResourceKey(user));
     return state && state.uid === user.metadata.uid && "record" in state.secretsResult
-      ? { previousRecord: state.secretsResult.record }
-      : {};
+      ? state.secretsResult
+      : undefined;
   }
 
   private isNewCorrection(object: AccountResource, at: string): boolean {
@@ -380,10 +416,6 @@ export class AccountController {
     return true;
   }
 }
-
-/** After a failure, the account keeps its passwords while the rest of its spec is still applied. */
-const withFailure = (before: UserSecretsResult | undefined, failure: AccountApiFailure): UserSecretsResult =>
-  before && "record" in before ? { ...before, failure } : { ...failure, failure };
 
 /** Returns when an overlap ends or a renewal is due, whichever comes first. */
 function getNextDeadlineMs(prepared: UserSecretsResult): number {

@@ -219,7 +219,8 @@ describe("a MySQLUser or MySQLDatabase", () => {
     expect(harness.describeStatus("MySQLUser sales/api")).toContain(
       "retail/shop does not allow namespace sales",
     );
-    expect(harness.agents.desiredAccounts).toBeUndefined();
+    expect(harness.agents.desiredAccounts?.users).toEqual([]);
+    expect(harness.kube.all("Secret")).toEqual([]);
   });
 
   test("waits for an agent that supports account management", async () => {
@@ -300,9 +301,11 @@ describe("deleting a MySQLUser or MySQLDatabase", () => {
     await harness.reconcile();
     expect(harness.find("MySQLUser retail/api")).toBeUndefined();
     expect(harness.kube.find("Secret retail/api-mysql")?.metadata.ownerReferences).toEqual([]);
+    const { password } = harness.readSecret("api-mysql");
     harness.applyUser("api");
     await harness.reconcile();
     expect(harness.kube.find("Secret retail/api-mysql")?.metadata.ownerReferences).toHaveLength(1);
+    expect(harness.readSecret("api-mysql")["password"]).toBe(password);
   });
 
   test("drops a database only with deletionPolicy: delete", async () => {

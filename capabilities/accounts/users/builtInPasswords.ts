@@ -12,12 +12,14 @@ import { buildEventObject, recordKubeEvents } from "../../../lib/kube/events";
 import { KubeError } from "../../../lib/kube/port";
 import type { ReconcileContext } from "../../core/reconciler/context";
 import {
+  createPasswordRecord,
   isPasswordInRecord,
   parsePasswordRecord,
   updatePasswordRecord,
   advancePasswordRotation,
   type PasswordRecord,
 } from "./passwords";
+import { COMPROMISE_KEY, parseCompromiseRecord } from "./compromise";
 import { getPasswordOverlapMs } from "./policy";
 import { describePasswordChange, PASSWORD_HASHES_KEY, NEXT_PASSWORD_KEY } from "./secrets";
 import type { RecreatedSecretTracker } from "./recreatedSecrets";
@@ -81,16 +83,18 @@ async function rotateLogin(
   const { now, cluster } = context;
   const { passwords } = cluster.spec;
   const currentPassword = decodeSecretValue(secret, "password");
+  const compromisedAt = parseCompromiseRecord(decodeSecretValue(secret, COMPROMISE_KEY))?.at;
   const stored =
-    parsePasswordRecord(decodeSecretValue(secret, PASSWORD_HASHES_KEY)) ??
-    buildPreviousRecord(history.previousPassword, now);
+    readStoredRecord(secret, compromisedAt) ?? buildPreviousRecord(history.previousPassword, now);
   const intervalMs =
     passwords?.rotate === undefined ? undefined : computeMaxPasswordAgeMs(undefined, passwords);
+  const needsRecord = intervalMs !== undefined || compromisedAt !== undefined;
   // After rotation is disabled, a previous password must still be expired on time.
-  if (currentPassword === "" || (intervalMs === undefined && stored === undefined)) return undefined;
-  const overlapMs = getPasswordOverlapMs(passwords);
+  if (currentPassword === "" || (!needsRecord && !stored)) return undefined;
+  // A compromise keeps the record, but an edit still gets no overlap unless rotation is enabled.
+  const overlapMs = needsRecord && intervalMs === undefined ? 0 : getPasswordOverlapMs(passwords);
   if (
-    intervalMs === undefined &&
+    !needsRecord &&
     isRecordObsolete(currentPassword, stored, { ...history, beforeMs: now.getTime() - overlapMs })
   ) {
     await patchSecretValues(context, secret, { [PASSWORD_HASHES_KEY]: undefined });
@@ -98,7 +102,14 @@ async function rotateLogin(
   }
   const currentRecord = updatePasswordRecord(currentPassword, stored, { now, overlapMs });
   const input = { ...history, currentPassword, currentRecord, intervalMs, overlapMs };
-  return applyRotationStep(context, secret, input);
+  return { ...(await applyRotationStep(context, secret, input)), compromisedAt };
+}
+
+/** Ignores a record that predates the compromise, which a replica cluster has copied from its source. */
+function readStoredRecord(secret: Secret, compromisedAt = ""): PasswordRecord | undefined {
+  const record = parsePasswordRecord(decodeSecretValue(secret, PASSWORD_HASHES_KEY));
+  const isOlder = record && Date.parse(record.changedAt) < Date.parse(compromisedAt);
+  return isOlder && !isPasswordInRecord(record, decodeSecretValue(secret, "password")) ? undefined : record;
 }
 
 interface RotationInput extends LoginHistory {
@@ -159,30 +170,28 @@ function isRecordObsolete(
   return former === undefined && isOld && isInMysql(current) && isPasswordInRecord(stored, currentPassword);
 }
 
-const emitRotationEvent = (context: ReconcileContext, message: string): Promise<void> =>
+export const emitRotationEvent = (context: ReconcileContext, message: string): Promise<void> =>
   recordKubeEvents(context, context.cluster, [{ reason: "PasswordsRotated", message }], context.now);
 
 const buildPreviousRecord = (password: string | undefined, now: Date): PasswordRecord | undefined =>
-  password === undefined || password === ""
-    ? undefined
-    : updatePasswordRecord(password, undefined, { now, overlapMs: 0 });
+  password === undefined || password === "" ? undefined : createPasswordRecord(password, now);
 
-/** An undefined value removes the key. */
-async function patchSecretValues(
+/** An undefined value removes the key. Returns the stored Secret. */
+export async function patchSecretValues(
   { kube }: ReconcileContext,
   secret: Secret,
   values: Readonly<Record<string, string | undefined>>,
-): Promise<void> {
+): Promise<Secret> {
   const changed = Object.entries(values).filter(
     ([key, value]) => (value ?? "") !== decodeSecretValue(secret, key),
   );
-  if (changed.length === 0) return;
+  if (changed.length === 0) return secret;
   const data = changed.map(([key, value]) => [
     key,
     value === undefined ? null : Buffer.from(value).toString("base64"),
   ]);
   const { resourceVersion } = secret.metadata; // A concurrent write must cause a conflict.
-  await kube.patch(toObjectRef(secret), {
+  return kube.patch<Secret>(toObjectRef(secret), {
     metadata: { resourceVersion },
     data: Object.fromEntries(data) as object,
   });

@@ -35,9 +35,10 @@ test.each<{ what: string; seen: readonly AccountResource[]; owner: string }>([
     owner: "b",
   },
 ])("$what owns a contested account", ({ seen, owner }) => {
-  const { toSync, blocked, toRelease } = classifyAccountResources(seen, buildSampleCluster(), rules);
-  expect(toSync.map(({ metadata }) => metadata.name)).toEqual([owner]);
-  expect(blocked.map(([, { message }]) => message)).toEqual([`spec.name: belongs to ${owner}. Edit that.`]);
+  const { rejections, toRelease } = classifyAccountResources(seen, buildSampleCluster(), rules);
+  expect([...rejections.values()].map(({ outcome }) => outcome.message)).toEqual([
+    `spec.name: belongs to ${owner}. Edit that.`,
+  ]);
   expect(toRelease).toEqual([]);
 });
 

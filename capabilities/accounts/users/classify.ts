@@ -8,6 +8,7 @@ import { formatAdmissionDenial, formatValidationProblem } from "../../../api/kin
 import { groupByKey } from "../../../utils/groupBy";
 import { hasEverHadPrimary } from "../../core/cluster/cluster";
 import {
+  getAccountResourceKey,
   isUserResource,
   type DatabaseResource,
   type AccountResource,
@@ -15,12 +16,15 @@ import {
   type UserResource,
 } from "./resources";
 import { buildRejectedOutcome, buildPendingOutcome, type AccountReconcileOutcome } from "./outcome";
+import type { UserRejection } from "./restrictions";
 
 export interface ClassifiedAccountResources {
-  /** Blocked or rejected resources, each with the outcome to report. */
+  /** Resources that are not sent to the agent, each with the outcome to report. */
   readonly blocked: readonly (readonly [AccountResource, AccountReconcileOutcome])[];
   /** Resources to create, update or drop in MySQL. */
   readonly toSync: readonly AccountResource[];
+  /** The users in `toSync` that admission would reject, by resource key. */
+  readonly rejections: ReadonlyMap<string, UserRejection>;
   /** Deleted resources that need no change in MySQL. */
   readonly toRelease: readonly AccountResource[];
 }
@@ -34,24 +38,30 @@ export function classifyAccountResources(
   const blocked: [AccountResource, AccountReconcileOutcome][] = [];
   const open: AccountResource[] = [];
   const toRelease: AccountResource[] = [];
+  const rejections = new Map<string, UserRejection>();
   const byName = groupByMysqlName(objects);
   for (const object of objects) {
-    const isDeleted = object.metadata.deletionTimestamp !== undefined;
-    if (isDeleted) (canDropFrom(cluster) && !isRetainedOnDeletion(object) ? open : toRelease).push(object);
-    else {
-      const sameName = byName.get(getMysqlNameKey(object)) ?? [];
-      const otherResources = sameName.slice(0, sameName.indexOf(object));
-      const outcome = findBlocker(object, cluster, { validators, otherResources });
-      if (outcome) blocked.push([object, outcome]);
-      else open.push(object);
+    if (object.metadata.deletionTimestamp !== undefined) {
+      (canDropFrom(cluster) && !isRetainedOnDeletion(object) ? open : toRelease).push(object);
+      continue;
     }
+    const sameName = byName.get(getMysqlNameKey(object)) ?? [];
+    const otherResources = sameName.slice(0, sameName.indexOf(object));
+    const outcome = findBlocker(object, cluster, { validators, otherResources });
+    if (outcome && cluster && isUserResource(object)) {
+      const namesakes = otherResources.filter(isUserResource);
+      rejections.set(getAccountResourceKey(object), { user: object, outcome, namesakes });
+      open.push(object);
+    } else if (outcome) blocked.push([object, outcome]);
+    else open.push(object);
   }
   const { withinLimit, surplus } = applyLimit(open);
-  return {
-    blocked: [...blocked, ...surplus.map((object) => [object, buildLimitOutcome(object)] as const)],
-    toSync: withinLimit,
-    toRelease,
-  };
+  for (const object of surplus)
+    blocked.push([
+      object,
+      rejections.get(getAccountResourceKey(object))?.outcome ?? buildLimitOutcome(object),
+    ]);
+  return { blocked, toSync: withinLimit, rejections, toRelease };
 }
 
 /**

@@ -1,9 +1,9 @@
 /**
  * Manages the `<name>-client` Secret, which holds a client certificate signed by the cluster's CA. The
  * account uses REQUIRE SUBJECT, so the certificate works for that account only. Renewal keeps the subject,
- * while deleting the Secret produces a new one.
+ * while deleting the Secret or reporting a compromise produces a new one.
  */
-import { randomBytes } from "node:crypto";
+import { randomBytes, X509Certificate } from "node:crypto";
 import { parseDurationMs } from "../../../api/kinds/duration";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { getAccountName, type MySQLUser } from "../../../api/kinds/mysqluser";
@@ -19,11 +19,12 @@ import {
   type CertificateKeyPair,
 } from "../../core/cluster/secrets/certificates";
 import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
-import { toObjectRef, type Secret } from "../../../lib/kube/objects";
+import type { Secret } from "../../../lib/kube/objects";
 import type { UserResource } from "./resources";
 import {
+  deleteUserSecret,
   isSecretManagedForUser,
-  readUserSecret,
+  readCurrentUserSecret,
   writeUserSecret,
   type SecretsClient,
   type UserSecretTarget,
@@ -37,6 +38,8 @@ export interface ClientCertificateContext {
   /** The cluster's settings, which determine the certificate's lifetime. */
   readonly tls: MySQLCluster["spec"]["tls"];
   readonly secretExists: boolean;
+  /** Replaces the key and the subject. */
+  readonly isCompromised?: boolean;
   /** On a replica cluster: the subject that the source has chosen, in MySQL's format. */
   readonly requiredSubject?: string;
 }
@@ -59,10 +62,10 @@ export async function reconcileClientCertificate(
   const { kube, secretExists } = context;
   const name = getClientCertificateSecretName(user);
   if (user.spec.clientCertificate !== true) {
-    if (secretExists) await deleteClientSecret(kube, user);
+    if (secretExists) await deleteUserSecret(kube, user, name);
     return undefined;
   }
-  const storedSecret = await readUserSecret(kube, user, name);
+  const storedSecret = await readCurrentUserSecret(kube, user, name);
   if (storedSecret && !isSecretManagedForUser(storedSecret, user))
     return `Secret ${name} already exists and does not belong to this MySQLUser. Delete or rename one of them.`;
   const signer = await readSigner(kube, user);
@@ -83,7 +86,8 @@ async function issueIfDue(
     key: decodeSecretValue(storedSecret, "tls.key"),
   };
   const found = await inspectCertificate(existing.certificate, signer.certificate);
-  const currentName = found && parseAccountCommonName(found.subject, getAccountName(user));
+  const currentName =
+    !found || context.isCompromised ? undefined : parseAccountCommonName(found.subject, getAccountName(user));
   const commonName = chooseCommonName(context, getAccountName(user), currentName);
   const isGood =
     currentName === commonName && !findCertificateRenewalReason(found, [], { now, renewBeforeMs });
@@ -126,8 +130,18 @@ async function readSigner(kube: SecretsClient, user: UserResource): Promise<Cert
   return `Waiting for Secret ${name} to contain tls.crt and tls.key, which are needed to sign the client certificate.`;
 }
 
-async function deleteClientSecret(kube: SecretsClient, user: UserResource): Promise<void> {
-  const stored = await readUserSecret(kube, user, getClientCertificateSecretName(user));
-  if (stored && isSecretManagedForUser(stored, user))
-    await kube.delete(toObjectRef(stored), stored.metadata.uid);
+/** Returns the subject of the stored certificate, without renewing it. */
+export async function readClientSubject(
+  kube: SecretsClient,
+  user: UserResource,
+): Promise<string | undefined> {
+  if (user.spec.clientCertificate !== true) return undefined;
+  const stored = await readCurrentUserSecret(kube, user, getClientCertificateSecretName(user));
+  try {
+    const { subject } = new X509Certificate(decodeSecretValue(stored, "tls.crt"));
+    const commonName = parseAccountCommonName(subject, getAccountName(user));
+    return commonName && `/CN=${commonName}`;
+  } catch {
+    return undefined; // The Secret is missing or was edited.
+  }
 }

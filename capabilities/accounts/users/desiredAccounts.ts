@@ -1,40 +1,59 @@
 /** Builds the document of desired accounts and databases that the leader's agent applies. */
 import { createHash } from "node:crypto";
-import type { DesiredAccounts, DesiredDatabase, DesiredGrant, DesiredUser } from "../../../api/wire/users";
+import type {
+  AccountLimits,
+  DesiredAccounts,
+  DesiredDatabase,
+  DesiredGrant,
+  DesiredUser,
+} from "../../../api/wire/users";
 import { getDatabaseName } from "../../../api/kinds/mysqldatabase";
 import { MySQLUserDefaults } from "../../../api/generated/mysqluser";
-import { getAccountName, listGrants, type MySQLUserGrant } from "../../../api/kinds/mysqluser";
-import { formatAccountOwner, type DatabaseResource, type UserResource } from "./resources";
+import { getAccountName, type MySQLUserGrant } from "../../../api/kinds/mysqluser";
+import { listPermittedGrants } from "../../../api/mysql/grantRules";
+import {
+  formatAccountOwner,
+  isLockedOnDeletion,
+  type DatabaseResource,
+  type UserResource,
+} from "./resources";
 
 /** `hashes` is empty for an account that is to be dropped. `subject` is that of its client certificate. */
 export function buildDesiredUser(
   user: UserResource,
   hashes: readonly string[],
-  subject?: string,
+  { subject, isTenant = false }: { readonly subject?: string; readonly isTenant?: boolean } = {},
 ): DesiredUser {
   const { spec } = user;
-  const {
-    connections = 0,
-    queriesPerHour = 0,
-    updatesPerHour = 0,
-    connectionsPerHour = 0,
-  } = spec.limits ?? {};
   return {
     owner: formatAccountOwner(user),
     name: getAccountName(user),
-    present: shouldExistInMysql(user),
-    adopt: spec.adopt === true,
+    present: shouldExistInMysql(user) || isLockedOnDeletion(user),
+    adopt: spec.adopt === true && !isTenant,
     hosts: spec.hosts ?? MySQLUserDefaults.hosts,
     hashes,
     require: spec.require ?? "none",
     ...(spec.password && { expires: true as const }),
     ...(subject !== undefined && { subject }),
-    grants: listGrants(spec).map(buildDesiredGrant),
-    roles: spec.roles ?? [],
-    limits: { connections, queriesPerHour, updatesPerHour, connectionsPerHour },
+    grants: listPermittedGrants(spec, { isTenant }).map(buildDesiredGrant),
+    roles: isTenant ? [] : (spec.roles ?? []),
+    limits: buildLimits(spec.limits),
     locked: spec.locked === true,
+    ...(isTenant && { isTenant }),
   };
 }
+
+const buildLimits = ({
+  connections = 0,
+  queriesPerHour = 0,
+  updatesPerHour = 0,
+  connectionsPerHour = 0,
+}: Partial<AccountLimits> = {}): AccountLimits => ({
+  connections,
+  queriesPerHour,
+  updatesPerHour,
+  connectionsPerHour,
+});
 
 const buildDesiredGrant = ({
   scope,

@@ -1,12 +1,12 @@
 /**
  * Reads and writes the Secrets that Porpoise creates for a MySQLUser. They are deleted with it, unless its
- * account is retained.
+ * account is retained or locked. Those Secrets have no owner, so that a foreground deletion keeps them too.
  */
 import { LABEL, MANAGER_NAME } from "../../../api/kinds/labels";
 import { API_VERSION } from "../../../api/kinds/names";
-import type { KubeObject, KubeObjectRef, Secret } from "../../../lib/kube/objects";
+import { toObjectRef, type KubeObject, type KubeObjectRef, type Secret } from "../../../lib/kube/objects";
 import { KubeError, type KubeClient } from "../../../lib/kube/port";
-import type { UserResource } from "./resources";
+import { keepsCredentials, type UserResource } from "./resources";
 import { getUserLabelValue } from "./userLabel";
 
 export type SecretsClient = Pick<KubeClient, "get" | "create" | "patch" | "delete">;
@@ -41,6 +41,26 @@ export const isSecretManagedForUser = ({ metadata }: Secret, user: UserResource)
   metadata.labels?.[LABEL.managedBy] === MANAGER_NAME &&
   metadata.labels[LABEL.user] === getUserLabelValue(user);
 
+/** Deletes the Secret instead if it was left by a deleted namesake, whose credentials must not return. */
+export async function readCurrentUserSecret(
+  kube: SecretsClient,
+  user: UserResource,
+  name: string,
+): Promise<Secret | undefined> {
+  const stored = await readUserSecret(kube, user, name);
+  if (!stored || !isSecretManagedForUser(stored, user)) return stored;
+  const { ownerReferences = [], uid } = stored.metadata;
+  if (!ownerReferences.some((one) => one.kind === user.kind && one.uid !== user.metadata.uid)) return stored;
+  await kube.delete(toObjectRef(stored), uid);
+  return undefined;
+}
+
+export async function deleteUserSecret(kube: SecretsClient, user: UserResource, name: string): Promise<void> {
+  const stored = await readUserSecret(kube, user, name);
+  if (stored && isSecretManagedForUser(stored, user))
+    await kube.delete(toObjectRef(stored), stored.metadata.uid);
+}
+
 export interface UserSecretTarget {
   readonly user: UserResource;
   readonly name: string;
@@ -55,6 +75,7 @@ export async function writeUserSecret(
 ): Promise<void> {
   const { namespace, uid = "" } = user.metadata;
   const owner = { apiVersion: API_VERSION, kind: user.kind, name: user.metadata.name, uid };
+  const ownerReferences = keepsCredentials(user) ? [] : [owner];
   const labels = {
     [LABEL.managedBy]: MANAGER_NAME,
     [LABEL.component]: "account",
@@ -66,7 +87,7 @@ export async function writeUserSecret(
   );
   if (!storedSecret) {
     const type = "tls.key" in encoded ? "kubernetes.io/tls" : "Opaque";
-    const metadata = { name, namespace, labels, ownerReferences: [owner] };
+    const metadata = { name, namespace, labels, ownerReferences };
     const secret = { apiVersion: "v1", kind: "Secret", metadata, type, data: encoded };
     // The Secret was created concurrently. The retry reads it.
     if (!(await kube.create(secret)))
@@ -77,10 +98,11 @@ export async function writeUserSecret(
   const obsolete = Object.keys(data).filter((key) => !(key in encoded));
   const changed = Object.entries(encoded).filter(([key, value]) => data[key] !== value);
   const isOwned = metadata.ownerReferences?.some((one) => one.uid === uid) === true;
-  if (obsolete.length + changed.length === 0 && isOwned) return;
+  const hasRightOwner = isOwned === ownerReferences.length > 0;
+  if (obsolete.length + changed.length === 0 && hasRightOwner) return;
   const { resourceVersion } = metadata;
   await kube.patch(ref, {
-    metadata: { resourceVersion, ...(!isOwned && { ownerReferences: [owner] }) },
+    metadata: { resourceVersion, ...(!hasRightOwner && { ownerReferences }) },
     data: Object.fromEntries([...changed, ...obsolete.map((key) => [key, null] as const)]),
   });
 }
@@ -91,8 +113,8 @@ export async function orphanUserSecret(
   user: UserResource,
   secret: string,
 ): Promise<void> {
-  const stored = await readUserSecret(kube, user, secret);
-  if (!stored || !isSecretManagedForUser(stored, user)) return;
+  const stored = await readCurrentUserSecret(kube, user, secret);
+  if (!stored?.metadata.ownerReferences?.length || !isSecretManagedForUser(stored, user)) return;
   const { resourceVersion, name, namespace } = stored.metadata;
   await kube.patch(
     { apiVersion: "v1", kind: "Secret", namespace, name },

@@ -22,9 +22,16 @@ export interface AccountReconcileOutcome {
   /** Set if the user must intervene. */
   readonly isStuck?: true;
   readonly hosts?: readonly string[];
+  /** If absent, the lists in the status stay as they are. */
+  readonly findings?: AccountFindings;
+  /** The compromise request that MySQL has carried out. */
+  readonly compromisedAt?: string;
   /** If absent, these fields of the status stay as they are. */
   readonly replication?: Pick<Status, "replicatedFrom" | "counterpart">;
 }
+
+const FINDING_FIELDS = ["waitingGrants", "delayedRevocations", "keptDefiners", "brokenObjects"] as const;
+export type AccountFindings = Pick<DeclaredObjectState, (typeof FINDING_FIELDS)[number]>;
 
 /** The limit in the CRD schema. */
 const MAX_MESSAGE_LENGTH = 4_000;
@@ -62,16 +69,52 @@ export function buildOutcomeFromAgentState(
   state: DeclaredObjectState,
 ): AccountReconcileOutcome {
   const { why, hosts = [] } = state;
+  const observed = { hosts, findings: state };
+  const notes = describeFindings(object, state);
+  const join = (...sentences: (string | undefined)[]): string =>
+    [...sentences, ...notes].filter(Boolean).join(" ");
   if (state.state === "refused")
-    return { ...buildRejectedOutcome(object, why ?? "MySQL rejected the change."), hosts };
+    return { ...buildRejectedOutcome(object, join(why ?? "MySQL rejected the change.")), ...observed };
+  if (state.state === "blocked") {
+    const message = why ?? "Waiting for a lock that another session holds.";
+    return { ...buildPendingOutcome(object, "BlockedBySession", message), hosts: state.hosts };
+  }
   const subject = isUserResource(object)
     ? `Account ${getAccountName(object)}`
     : `Database ${getDatabaseName(object)}`;
+  const absence = state.keptDefiners?.length ? "cannot log in" : "does not exist in MySQL";
+  const presence = state.waitingGrants?.length ? "exists in MySQL" : "exists in MySQL and matches the spec";
   const message =
-    state.state === "absent"
-      ? [`${subject} does not exist in MySQL.`, why].flatMap((one) => one ?? []).join(" ")
-      : `${subject} exists in MySQL and matches the spec.`;
-  return { phase: "Ready", reason: HEALTHY_REASON, message, hosts, replication: {} };
+    state.state === "absent" ? join(`${subject} ${absence}.`, why) : join(`${subject} ${presence}.`);
+  return { phase: "Ready", reason: HEALTHY_REASON, message, ...observed, replication: {} };
+}
+
+const MAX_NAMED_FINDINGS = 3;
+
+export const summariseFindings = (items: readonly string[], limit = MAX_NAMED_FINDINGS): string =>
+  `${items.slice(0, limit).join("; ")}${items.length > limit ? ` and ${items.length - limit} more` : ""}`;
+
+const formatReassignCommand = ({ metadata }: AccountResource): string =>
+  `kubectl porpoise users reassign ${metadata.name} --to=ACCOUNT`;
+
+export const describeKeptDefiners = (object: AccountResource, items: readonly string[]): string =>
+  `A removed account is kept as the definer of ${summariseFindings(items)}. Drop these objects, or run: ${formatReassignCommand(object)}.`;
+
+export const describeBrokenObjects = (object: AccountResource, items: readonly string[]): string =>
+  `These objects cannot run: ${summariseFindings(items)}. Grant the privileges, or run: ${formatReassignCommand(object)}.`;
+
+function describeFindings(
+  object: AccountResource,
+  { waitingGrants = [], delayedRevocations = [], keptDefiners = [], brokenObjects = [] }: AccountFindings,
+): string[] {
+  return [
+    waitingGrants.length > 0 &&
+      `These grants wait for their tables: ${summariseFindings(waitingGrants)}. Create the tables, or remove the grants.`,
+    delayedRevocations.length > 0 &&
+      `These revocations wait for the grants to succeed: ${summariseFindings(delayedRevocations)}.`,
+    keptDefiners.length > 0 && describeKeptDefiners(object, keptDefiners),
+    brokenObjects.length > 0 && describeBrokenObjects(object, brokenObjects),
+  ].filter((one) => one !== false);
 }
 
 type Status = NonNullable<AccountResource["status"]>;
@@ -89,7 +132,16 @@ function withReplication(status: Status, replication: AccountReconcileOutcome["r
 
 export function buildAccountResourceStatus(
   object: AccountResource,
-  { phase, reason, message, isStuck, hosts, replication }: AccountReconcileOutcome,
+  {
+    phase,
+    reason,
+    message,
+    isStuck,
+    hosts,
+    replication,
+    findings: lists,
+    compromisedAt,
+  }: AccountReconcileOutcome,
   { now, secretsResult }: { readonly now: Date; readonly secretsResult?: UserSecretsResult },
 ): Status {
   const { status = {}, metadata } = object;
@@ -111,9 +163,18 @@ export function buildAccountResourceStatus(
   const common = { ...withReplication(status, replication), phase, observedGeneration, conditions };
   if (!isUserResource(object)) return { ...common, name: getDatabaseName(object) };
   const login = secretsResult && "secret" in secretsResult ? secretsResult : undefined;
+  const removed: readonly string[] = [
+    ...(lists ? FINDING_FIELDS : []),
+    ...(object.spec.ensure === "absent" ? ["secret", "binding", "passwordChangedAt"] : []),
+  ];
+  const kept = Object.entries(common).filter(([field]) => !removed.includes(field));
+  const found = FINDING_FIELDS.flatMap((field) =>
+    lists?.[field]?.length ? [[field, lists[field]] as const] : [],
+  );
   return {
-    ...common,
+    ...Object.fromEntries([...kept, ...found]),
     name: getAccountName(object),
+    ...(compromisedAt !== undefined && { compromisedAt }),
     ...(hosts && { hosts: [...hosts].sort() }),
     ...(login && {
       secret: login.secret,

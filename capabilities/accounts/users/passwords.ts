@@ -5,6 +5,7 @@
  */
 import { createHash } from "node:crypto";
 import { matchesPasswordHash, hashMysqlPassword } from "../../../api/mysql/passwordHash";
+import { isPasswordHash } from "../../../api/wire/passwords";
 
 export interface PasswordRecord {
   /** The hash of the current password, and optionally of a second one that also works. */
@@ -42,8 +43,10 @@ function matchesPassword(hash: string, password: string): boolean {
   return true;
 }
 
-export const isPasswordInRecord = (record: PasswordRecord | undefined, password: string): boolean =>
-  record?.hashes.some((hash) => matchesPassword(hash, password)) === true;
+export const isPasswordInRecord = (
+  record: Pick<PasswordRecord, "hashes"> | undefined,
+  password: string,
+): boolean => record?.hashes.some((hash) => matchesPassword(hash, password)) === true;
 
 /** Maps each of the record's hashes to the matching candidate password, if there is one. */
 export const mapHashesToPasswords = (
@@ -80,6 +83,10 @@ export function updatePasswordRecord(
   const until = new Date(now.getTime() + overlapMs).toISOString();
   return { hashes: [hash, current], changedAt, until };
 }
+
+/** Returns the record of a password that has no predecessor. */
+export const createPasswordRecord = (password: string, now: Date): PasswordRecord =>
+  updatePasswordRecord(password, undefined, { now, overlapMs: 0 });
 
 export interface ObservedPasswordState {
   /** The desired password, from the user's own Secret or the `password` key. */
@@ -165,12 +172,14 @@ export function advancePasswordRotation(
   return { password, next: generated, record: { hashes, changedAt: record.changedAt, next: true } };
 }
 
-/** Returns undefined if the text is not a valid record. */
+/** Returns undefined if the text is not a valid record. The agent would reject a document with a bad hash. */
 export function parsePasswordRecord(text: string): PasswordRecord | undefined {
   try {
     const record = JSON.parse(text) as PasswordRecord | null;
     const isGood = Array.isArray(record?.hashes) && !Number.isNaN(Date.parse(record.changedAt));
-    return isGood ? record : undefined;
+    return isGood && [1, 2].includes(record.hashes.length) && record.hashes.every(isPasswordHash)
+      ? record
+      : undefined;
   } catch {
     return undefined;
   }

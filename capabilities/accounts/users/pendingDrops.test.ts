@@ -58,7 +58,7 @@ test("deletes the MySQLUser immediately and drops its account when the cluster i
     { owner: "retail/late", name: "late", present: false, adopt: false },
   ]);
   expect(events()).toContainEqual(
-    "Dropped the accounts of MySQLUsers that were deleted while the cluster did not exist: late (MySQLUser retail/late).",
+    "Dropped the accounts of MySQLUsers that were deleted earlier: late (MySQLUser retail/late).",
   );
   expect(secret().data).toEqual({ password: btoa("x") });
 });

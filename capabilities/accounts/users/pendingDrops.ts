@@ -1,7 +1,7 @@
 /**
- * Tracks accounts whose MySQLUser was deleted while their cluster did not exist. They are recorded in the
- * `<cluster>-system` Secret, which is retained with the volumes, and dropped when the cluster is recreated on
- * those volumes. A missing MySQLUser alone never causes a drop.
+ * Tracks accounts whose MySQLUser was deleted while their cluster did not exist, or while they were definers.
+ * They are recorded in the `<cluster>-system` Secret, which is retained with the volumes, until the agent has
+ * dropped them. A missing MySQLUser alone never causes a drop.
  */
 import type { AccountsReport } from "../../../api/wire/accountsReport";
 import type { DesiredUser } from "../../../api/wire/users";
@@ -10,10 +10,16 @@ import { getAccountName } from "../../../api/kinds/mysqluser";
 import { resourceNames } from "../../../api/kinds/names";
 import { getClusterNamespace } from "../../../api/kinds/object";
 import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
-import { toObjectRef, type KubeObjectRef, type Secret } from "../../../lib/kube/objects";
+import { type Secret } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";
 import { MAX_ACCOUNT_RESOURCES, isRetainedOnDeletion } from "./classify";
-import { isUserResource, formatAccountOwner, type AccountResource, type UserResource } from "./resources";
+import {
+  isLockedOnDeletion,
+  isUserResource,
+  formatAccountOwner,
+  type AccountResource,
+  type UserResource,
+} from "./resources";
 
 export interface PendingAccountDrop {
   readonly owner: string;
@@ -21,12 +27,19 @@ export interface PendingAccountDrop {
   readonly name: string;
 }
 
-type SecretPatcher = Pick<KubeClient, "get" | "patch">;
+/** The namespace and name of a MySQLCluster. */
+export type ClusterName = readonly [string, string];
+export type SecretPatcher = Pick<KubeClient, "get" | "patch">;
 
 const PENDING_DROPS_KEY = "withdrawn-accounts";
 
-export function readPendingAccountDrops(secret: Secret | undefined): readonly PendingAccountDrop[] {
-  const text = decodeSecretValue(secret, PENDING_DROPS_KEY);
+export const readPendingAccountDrops = (secret: Secret | undefined): readonly PendingAccountDrop[] =>
+  parsePendingDrops(decodeSecretValue(secret, PENDING_DROPS_KEY));
+
+const formatPendingDrops = (entries: readonly PendingAccountDrop[]): string =>
+  entries.map(({ owner, name }) => `${owner} ${name}\n`).join("");
+
+function parsePendingDrops(text: string): readonly PendingAccountDrop[] {
   return text.split("\n").flatMap((line) => {
     const [owner = "", name = ""] = line.split(" ");
     return owner === "" || name === "" ? [] : [{ owner, name }];
@@ -35,14 +48,38 @@ export function readPendingAccountDrops(secret: Secret | undefined): readonly Pe
 
 /** Retained volumes can hold the account only if a primary once reported its hosts. */
 export const needsDeferredAccountDrop = (object: AccountResource): object is UserResource =>
-  isUserResource(object) && !isRetainedOnDeletion(object) && (object.status?.hosts ?? []).length > 0;
+  isUserResource(object) &&
+  !isRetainedOnDeletion(object) &&
+  !isLockedOnDeletion(object) &&
+  (object.status?.hosts ?? []).length > 0;
 
-const systemSecretRef = (namespace: string, cluster: string): KubeObjectRef => ({
-  apiVersion: "v1",
-  kind: "Secret",
-  namespace,
-  name: resourceNames.systemSecret(cluster),
-});
+export const getClusterName = (user: UserResource): ClusterName => [
+  getClusterNamespace(user),
+  user.spec.cluster,
+];
+
+/**
+ * Returns false if the Secret is user-managed, or `edit` returns undefined. An empty text removes the key.
+ * @throws KubeError
+ */
+export async function editSystemSecret(
+  kube: SecretPatcher,
+  [namespace, cluster]: ClusterName,
+  key: string,
+  edit: (text: string) => string | undefined,
+): Promise<boolean> {
+  const ref = { apiVersion: "v1", kind: "Secret", namespace, name: resourceNames.systemSecret(cluster) };
+  const secret = await kube.get<Secret>(ref);
+  // Without the Secret, no volumes were retained.
+  if (!secret) return true;
+  const { labels, resourceVersion } = secret.metadata;
+  const before = decodeSecretValue(secret, key);
+  const text = labels?.[LABEL.cluster] === cluster ? edit(before) : undefined;
+  if (text === undefined) return false;
+  const value = text === "" ? null : Buffer.from(text).toString("base64");
+  if (text !== before) await kube.patch(ref, { metadata: { resourceVersion }, data: { [key]: value } });
+  return true;
+}
 
 /**
  * All `users` must belong to one cluster. Returns those that could not be recorded because the Secret is
@@ -55,17 +92,12 @@ export async function recordPendingAccountDrops(
 ): Promise<readonly UserResource[]> {
   const [first] = users;
   if (!first) return [];
-  const { cluster } = first.spec;
-  const secret = await kube.get<Secret>(systemSecretRef(getClusterNamespace(first), cluster));
-  // Without the Secret, no volumes were retained.
-  if (!secret) return [];
-  if (secret.metadata.labels?.[LABEL.cluster] !== cluster) return users;
   const entries = users.map((user) => ({ owner: formatAccountOwner(user), name: getAccountName(user) }));
-  const before = readPendingAccountDrops(secret).filter(
-    (one) => !entries.some((other) => isSame(one, other)),
-  );
-  await writePendingDrops(kube, secret, [...before, ...entries].slice(-MAX_ACCOUNT_RESOURCES));
-  return [];
+  const isRecorded = await editSystemSecret(kube, getClusterName(first), PENDING_DROPS_KEY, (text) => {
+    const others = parsePendingDrops(text).filter((one) => !entries.some((other) => isSame(one, other)));
+    return formatPendingDrops([...others, ...entries].slice(-MAX_ACCOUNT_RESOURCES));
+  });
+  return isRecorded ? [] : users;
 }
 
 /**
@@ -74,51 +106,23 @@ export async function recordPendingAccountDrops(
  */
 export async function clearPendingAccountDrops(
   kube: SecretPatcher,
-  [namespace, cluster]: readonly [string, string],
+  cluster: ClusterName,
   resolved: readonly PendingAccountDrop[],
 ): Promise<readonly PendingAccountDrop[]> {
-  const secret =
-    resolved.length === 0 ? undefined : await kube.get<Secret>(systemSecretRef(namespace, cluster));
-  if (!secret) return [];
-  const entries = readPendingAccountDrops(secret);
+  if (resolved.length === 0) return [];
   const isGone = (one: PendingAccountDrop): boolean => resolved.some((other) => isSame(one, other));
-  const forgotten = entries.filter(isGone);
-  if (forgotten.length > 0)
-    await writePendingDrops(
-      kube,
-      secret,
-      entries.filter((one) => !isGone(one)),
-    );
-  return forgotten;
+  let entries: readonly PendingAccountDrop[] = [];
+  await editSystemSecret(kube, cluster, PENDING_DROPS_KEY, (text) => {
+    entries = parsePendingDrops(text);
+    return formatPendingDrops(entries.filter((one) => !isGone(one)));
+  });
+  return entries.filter(isGone);
 }
 
 const isSame = (a: PendingAccountDrop, b: PendingAccountDrop): boolean =>
   a.owner === b.owner && a.name === b.name;
 
-async function writePendingDrops(
-  kube: SecretPatcher,
-  secret: Secret,
-  entries: readonly PendingAccountDrop[],
-): Promise<void> {
-  const text = entries.map(({ owner, name }) => `${owner} ${name}\n`).join("");
-  const { resourceVersion } = secret.metadata;
-  const value = text === "" ? null : Buffer.from(text).toString("base64");
-  await kube.patch(toObjectRef(secret), {
-    metadata: { resourceVersion },
-    data: { [PENDING_DROPS_KEY]: value },
-  });
-}
-
-/** Skips accounts whose MySQLUser has been recreated. */
-export function buildAccountDropRequests(
-  pendingDrops: readonly PendingAccountDrop[],
-  objects: readonly AccountResource[],
-): readonly DesiredUser[] {
-  const owners = new Set(objects.filter(isUserResource).map(formatAccountOwner));
-  return pendingDrops.filter(({ owner }) => !owners.has(owner)).map(buildDropRequest);
-}
-
-const buildDropRequest = ({ owner, name }: PendingAccountDrop): DesiredUser => ({
+export const buildDropRequest = ({ owner, name }: PendingAccountDrop): DesiredUser => ({
   owner,
   name,
   present: false,
@@ -141,11 +145,25 @@ export function findResolvedAccountDrops(
   const names = new Map(
     objects.filter(isUserResource).map((user) => [formatAccountOwner(user), getAccountName(user)]),
   );
-  const states = new Map(users.map(({ owner, state }) => [owner, state]));
+  const states = new Map(
+    users.map(({ owner, state, keptDefiners = [] }) => [
+      owner,
+      state === "absent" && keptDefiners.length > 0 ? "kept" : state,
+    ]),
+  );
   return {
     dropped: pendingDrops.filter(({ owner }) => states.get(owner) === "absent" && !names.has(owner)),
     adopted: pendingDrops.filter(
       ({ owner, name }) => states.get(owner) === "applied" && names.get(owner) === name,
     ),
   };
+}
+
+/** Returns the objects that keep the accounts of deleted MySQLUsers in MySQL. */
+export function listKeptDefiners(
+  pendingDrops: readonly PendingAccountDrop[],
+  { users }: AccountsReport,
+): string[] {
+  const owners = new Set(pendingDrops.map(({ owner }) => owner));
+  return users.flatMap(({ owner, keptDefiners = [] }) => (owners.has(owner) ? keptDefiners : []));
 }

@@ -74,7 +74,7 @@ export interface UserWithSecrets {
 /** Returns undefined if the account is locked, is being dropped or has no password yet. */
 export function buildProxyLogin({ user, login }: UserWithSecrets): ProxyLogin | undefined {
   const { plainPasswords, record } = login && "record" in login ? login : {};
-  if (!plainPasswords || !shouldExistInMysql(user) || user.spec.locked === true) return undefined;
+  if (!plainPasswords?.length || !shouldExistInMysql(user) || user.spec.locked === true) return undefined;
   const needsTls = (user.spec.require ?? "none") !== "none";
   return { name: getAccountName(user), passwords: plainPasswords, needsTls, ...(record && { record }) };
 }

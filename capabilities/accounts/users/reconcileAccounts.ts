@@ -3,18 +3,17 @@
  * to the leader's agent, and writes its report to their status. The reconcile is idempotent.
  */
 import type { AccountsReport, DeclaredObjectState } from "../../../api/wire/accountsReport";
-import { getErrorMessage } from "../../../utils/errorMessage";
+import { allowsNamespace, checkClusterNamespaceAccess } from "../../../api/kinds/allowedNamespaces";
+import { formatValidationProblem } from "../../../api/kinds/problem";
 import type { EventReason } from "../../../api/kinds/events";
 import { CLEANUP_FINALIZER } from "../../../api/kinds/labels";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { MYSQLDATABASE_KIND } from "../../../api/kinds/mysqldatabase";
 import { getAccountName, MYSQLUSER_KIND } from "../../../api/kinds/mysqluser";
 import { resourceNames } from "../../../api/kinds/names";
-import { recordKubeEvents } from "../../../lib/kube/events";
 import { toObjectRef } from "../../../lib/kube/objects";
 import { computeMergePatch } from "../../../lib/kube/patch";
-import { KubeError } from "../../../lib/kube/port";
-import { emitRecordEvent, removeRecordFinalizer } from "../../core/records/store";
+import { emitRecordEvent } from "../../core/records/store";
 import type { ReconcileResult } from "../../core/queue/queue";
 import { hasClusterAccountSettings, type ClusterAccountContext } from "./reconciler";
 import {
@@ -26,8 +25,9 @@ import {
   type AccountSyncDependencies,
 } from "./syncWithAgent";
 import { shouldExistInMysql } from "./desiredAccounts";
-import { classifyAccountResources, isRetainedOnDeletion } from "./classify";
+import { classifyAccountResources } from "./classify";
 import {
+  isLockedOnDeletion,
   isUserResource,
   getAccountResourceKey,
   type AccountResource,
@@ -39,20 +39,30 @@ import {
   buildAccountResourceStatus,
   buildApiFailureOutcome,
   buildPendingOutcome,
+  describeBrokenObjects,
+  describeKeptDefiners,
   type AccountReconcileOutcome,
 } from "./outcome";
-import { getClientCertificateSecretName } from "./clientCertificate";
-import { orphanUserSecret } from "./managedSecrets";
+import { readCompromiseRequest } from "./compromise";
+import {
+  clearResolvedDeletions,
+  ignoreStaleWrite,
+  recordLocks,
+  releaseResource,
+  releaseWithoutMysql,
+} from "./deletion";
+import {
+  buildRestrictedOutcome,
+  chooseSecretsAccess,
+  restrictResource,
+  type SecretsAccess,
+  type UserRejection,
+} from "./restrictions";
 import type { UserWithSecrets } from "./proxyAccounts";
-import { getConnectionSecretName, type UserSecretsResult } from "./secrets";
+import { findSecretProblem, type UserSecretsResult } from "./secrets";
 import type { AccountApiFailure } from "./apiFailure";
 import { ACCOUNT_FAILURE_REQUEUE_MS, AccountBatchRunner } from "./batchRunner";
-import {
-  clearPendingAccountDrops,
-  needsDeferredAccountDrop,
-  recordPendingAccountDrops,
-  findResolvedAccountDrops,
-} from "./pendingDrops";
+import { recordPendingAccountDrops } from "./pendingDrops";
 import { planAccountHandover } from "./handover";
 import {
   observeReplicatedAccounts,
@@ -68,9 +78,11 @@ export interface AccountReconcileDependencies extends AccountSyncDependencies, R
   prepareSecrets(
     user: UserResource,
     access: ClusterAccountContext,
-    replicated?: ReplicatedLogin,
+    options: { readonly secretsAccess: SecretsAccess; readonly replicatedLogin?: ReplicatedLogin },
   ): Promise<UserSecretsResult>;
-  areSecretsCurrent(user: UserResource, access: ClusterAccountContext): boolean;
+  areSecretsCurrent(user: UserResource, access: ClusterAccountContext, secretsAccess: SecretsAccess): boolean;
+  /** Makes the next `prepareSecrets` discard the user's password and client certificate. */
+  withdraw(user: UserResource): void;
   /** Gives the logins to every member and proxy, before the accounts are created. */
   distributeLogins(access: ClusterAccountContext, accounts: readonly UserWithSecrets[]): Promise<void>;
   /** Records that MySQL has these hashes, which lets a rotation continue. */
@@ -94,41 +106,37 @@ export interface ClusterAccountsSnapshot {
 /** Applies while the agent is still working or a rotation is in progress. */
 const POLL_INTERVAL_MS = 1_000;
 const AGENT_RETRY_MS = 5_000;
+/** No watch reports that a lock was released or a table created. */
+const WAITING_POLL_MS = 3_000;
 /** No watch reports that an account has been replicated. */
 const REPLICATION_POLL_MS = 5_000;
+
+/** `toSync` holds the restricted resources (restrictions.ts). */
+interface ApplyRequest extends AccountSyncRequest {
+  readonly rejections: ReadonlyMap<string, UserRejection>;
+}
 
 export async function reconcileClusterAccounts(
   dependencies: AccountReconcileDependencies,
   snapshot: ClusterAccountsSnapshot,
 ): Promise<ReconcileResult | undefined> {
   const { objects, cluster, access, isReplicated, now } = snapshot;
-  const { validators } = dependencies;
-  const leftToSource = new Set(objects.filter((one) => isDeletedOnReplica(one, access)));
-  const owned = objects.filter((one) => !leftToSource.has(one));
-  const { blocked, toSync: found, toRelease } = classifyAccountResources(owned, cluster, validators);
   const runner = new AccountBatchRunner(
     (object, failure) => reportFailure(dependencies, object, { failure, now }),
     dependencies.log,
   );
-  await runner.runEach([...leftToSource], (object) => releaseResource(dependencies, object));
-  const left = toRelease.filter(needsDeferredAccountDrop);
-  const unrecorded = recordPendingAccountDrops(dependencies.kube, left);
-  await runner.runEach(toRelease, async (object) => {
-    if (needsDeferredAccountDrop(object) && (await unrecorded).includes(object))
-      await warnAccountNotDropped(dependencies, object);
-    await releaseResource(dependencies, object);
-  });
-  const request = { objects, access, cluster, isReplicated };
-  if (access?.source === undefined) await removeFirst(dependencies, found, request);
-  const outcomes = new Map(blocked);
-  await runner.runEach([...outcomes.keys()], async (object) => {
-    const outcome = outcomes.get(object);
-    if (outcome) await updateStatus(dependencies, object, { outcome, now });
-  });
+  const { found, rejections } = await settleWithoutAgent(dependencies, runner, snapshot);
   if (found.length === 0 && objects.length > 0 && !hasClusterAccountSettings(access)) return runner.finish();
-  const toSync = await runner.runEach(found, (object) => ensureFinalizer(dependencies, object));
-  const replicated = await observeReplicatedAccounts(dependencies, snapshot, toSync);
-  const secretsResults = await prepareAll(dependencies, runner, { toSync, access }, replicated);
+  const isAccepted = (one: AccountResource): boolean => !rejections.has(getAccountResourceKey(one));
+  const restrict = (one: AccountResource): AccountResource =>
+    cluster ? restrictResource(one, cluster, rejections.get(getAccountResourceKey(one))) : one;
+  const request = { objects, access, cluster, isReplicated, rejections };
+  if (access?.source === undefined) await removeFirst(dependencies, found.map(restrict), request);
+  const toSync = await runner.runEach(found, async (one) =>
+    restrict(isAccepted(one) ? await ensureFinalizer(dependencies, one) : one),
+  );
+  const replicated = await observeReplicatedAccounts(dependencies, snapshot, toSync.filter(isAccepted));
+  const secretsResults = await prepareAll(dependencies, runner, { ...request, toSync }, replicated);
   const accounts = toSync
     .filter(isUserResource)
     .map((user) => ({ user, login: secretsResults.get(getAccountResourceKey(user)) }));
@@ -142,6 +150,37 @@ export async function reconcileClusterAccounts(
     secretsResults,
   });
   return polling ?? result;
+}
+
+/** Releases and reports the resources that need no change in MySQL now, and returns the others. */
+async function settleWithoutAgent(
+  dependencies: AccountReconcileDependencies,
+  runner: AccountBatchRunner,
+  { objects, cluster, access, now }: ClusterAccountsSnapshot,
+): Promise<Pick<ApplyRequest, "rejections"> & { readonly found: readonly AccountResource[] }> {
+  const leftToSource = new Set(objects.filter((one) => isDeletedOnReplica(one, access)));
+  const owned = objects.filter((one) => !leftToSource.has(one));
+  const { blocked, toSync, rejections, toRelease } = classifyAccountResources(
+    owned,
+    cluster,
+    dependencies.validators,
+  );
+  await runner.runEach([...leftToSource], (object) => releaseResource(dependencies, object));
+  await releaseWithoutMysql(dependencies, runner, toRelease);
+  // Waiting for a primary would leave the resource half deleted, which a `helm rollback` cannot undo.
+  const locks = access?.leader ? [] : toSync.filter(isUserResource).filter(isLockedOnDeletion);
+  const deferred = new Set<AccountResource>(
+    (await recordLocks(dependencies.kube, locks, cluster)) ? locks : [],
+  );
+  await runner.runEach([...deferred], (object) => releaseResource(dependencies, object));
+  const outcomes = new Map(blocked);
+  if (access?.source !== undefined)
+    for (const { user, outcome } of rejections.values()) outcomes.set(user, outcome);
+  await runner.runEach([...outcomes.keys()], async (object) => {
+    const outcome = outcomes.get(object);
+    if (outcome) await updateStatus(dependencies, object, { outcome, now });
+  });
+  return { found: toSync.filter((one) => !outcomes.has(one) && !deferred.has(one)), rejections };
 }
 
 /** The source cluster decides what exists, so such a deletion drops nothing, not even after a promotion. */
@@ -186,85 +225,133 @@ async function applyResources(
   dependencies: AccountReconcileDependencies,
   runner: AccountBatchRunner,
   snapshot: ClusterAccountsSnapshot,
-  request: AccountSyncRequest,
+  request: ApplyRequest,
 ): Promise<ReconcileResult | undefined> {
-  const { cluster, objects, now } = snapshot;
-  const { toSync, secretsResults } = request;
+  const { cluster, objects, access, now } = snapshot;
+  const { toSync, secretsResults, rejections } = request;
   const handover = cluster && planAccountHandover(cluster, objects);
   const syncResult = await syncAccountsWithAgent(dependencies, { ...request, handover });
-  if ("report" in syncResult) await handleReport(dependencies, snapshot, syncResult.report);
-  const states =
-    "report" in syncResult ? indexStates(syncResult.report) : new Map<string, DeclaredObjectState>();
+  const report = "report" in syncResult ? syncResult.report : undefined;
+  if (report) dependencies.onReport(report);
+  if (report && cluster && access)
+    await clearResolvedDeletions(dependencies, { cluster, objects, access, now }, report);
+  const states = report ? indexStates(report) : new Map<string, DeclaredObjectState>();
+  // One write records all kept definers, because concurrent writes to the Secret would conflict.
+  const definers = toSync
+    .filter(isUserResource)
+    .filter((one) => isKeptAfterDeletion(one, states.get(getAccountResourceKey(one))));
+  const recording = recordPendingAccountDrops(dependencies.kube, definers);
+  recording.catch(() => undefined); // Each of these users reports the failure below.
   await runner.runEach(toSync, async (object) => {
-    const login = secretsResults.get(getAccountResourceKey(object));
-    const state = states.get(getAccountResourceKey(object));
-    const outcome = decideOutcome(syncResult, object, { login, state });
-    if (outcome) await applyResult(dependencies, object, { outcome, now, login, state });
+    const key = getAccountResourceKey(object);
+    const found = { login: secretsResults.get(key), state: states.get(key) };
+    const isUnrecorded = isKeptAfterDeletion(object, found.state) && (await recording).length > 0;
+    const applied = isUnrecorded
+      ? buildUnrecordedDefinerOutcome(object, found.state)
+      : decideOutcome(syncResult, object, found);
+    const outcome = decideVisibleOutcome(object, applied, { cluster, rejection: rejections.get(key) });
+    const isListed = !cluster || allowsNamespace(cluster, object.metadata.namespace ?? "");
+    if (!isUnrecorded && isDeletionComplete(object, found.state))
+      await finishDeletion(dependencies, object, isListed ? found.state : undefined);
+    else if (outcome) await applyResult(dependencies, object, { outcome, now, ...(isListed && found) });
   });
   const failed = runner.finish();
   return decideRequeue(syncResult, secretsResults) ?? failed;
 }
 
-async function handleReport(
-  dependencies: AccountReconcileDependencies,
-  snapshot: ClusterAccountsSnapshot,
-  report: AccountsReport,
-): Promise<void> {
-  dependencies.onReport(report);
-  const { cluster, objects, access, now } = snapshot;
-  const { dropped, adopted } = findResolvedAccountDrops(access?.pendingDrops ?? [], objects, report);
-  if (!cluster || dropped.length + adopted.length === 0) return;
-  const { namespace = "", name } = cluster.metadata;
-  const forgotten = await clearPendingAccountDrops(
-    dependencies.kube,
-    [namespace, name],
-    [...dropped, ...adopted],
-  ).catch((error: unknown) => {
-    dependencies.log?.warn(
-      { cluster: name, error: getErrorMessage(error) },
-      "failed to clear completed account drops from the system Secret",
+const isKeptAfterDeletion = (
+  { metadata }: AccountResource,
+  state: DeclaredObjectState | undefined,
+): boolean =>
+  metadata.deletionTimestamp !== undefined &&
+  state?.state === "absent" &&
+  (state.keptDefiners ?? []).length > 0;
+
+/** A rejected grant does not delay a lock. */
+function isDeletionComplete(object: AccountResource, state: DeclaredObjectState | undefined): boolean {
+  if (object.metadata.deletionTimestamp === undefined || !state) return false;
+  return isLockedOnDeletion(object) ? state.state !== "blocked" : state.state === "absent";
+}
+
+function buildUnrecordedDefinerOutcome(
+  object: AccountResource,
+  state: DeclaredObjectState | undefined,
+): AccountReconcileOutcome {
+  const message = `${describeKeptDefiners(object, state?.keptDefiners ?? [])} The deletion waits for that, because Secret ${resourceNames.systemSecret(object.spec.cluster)} is not managed by Porpoise.${formatRetainPolicyHint(object)}`;
+  return { ...buildPendingOutcome(object, "DefinerKept", message), isStuck: true, findings: state };
+}
+
+/** Combines the outcome in MySQL with a rejection. Returns undefined if the status should stay unchanged. */
+function decideVisibleOutcome(
+  object: AccountResource,
+  applied: AccountReconcileOutcome | undefined,
+  {
+    cluster,
+    rejection,
+  }: { readonly cluster: MySQLCluster | undefined; readonly rejection: UserRejection | undefined },
+): AccountReconcileOutcome | undefined {
+  // An unlisted namespace learns nothing about the cluster.
+  const denial = checkClusterNamespaceAccess(object, cluster);
+  if (denial)
+    return buildPendingOutcome(
+      object,
+      "NotAdmitted",
+      `${formatValidationProblem(denial)}${formatRetainPolicyHint(object)}`,
     );
-    return []; // The next reconcile retries.
-  });
-  const completed = forgotten.filter(({ owner }) => dropped.some((one) => one.owner === owner));
-  if (completed.length === 0) return;
-  const accountNames = completed.map((one) => `${one.name} (MySQLUser ${one.owner})`).join(", ");
-  const message = `Dropped the accounts of MySQLUsers that were deleted while the cluster did not exist: ${accountNames}.`;
-  await recordKubeEvents(dependencies, cluster, [{ reason: "Dropped", message }], now);
+  if (!rejection || !isUserResource(object)) return applied;
+  const { metadata, status } = object;
+  const isReported = status?.phase === "Failed" && status.observedGeneration === metadata.generation;
+  return !applied && isReported ? undefined : buildRestrictedOutcome(rejection, object, applied);
 }
 
 /** Drops accounts without waiting for the Secrets of other users. */
 async function removeFirst(
   dependencies: AccountReconcileDependencies,
   found: readonly AccountResource[],
-  request: Omit<AccountSyncRequest, "toSync" | "secretsResults">,
+  request: Omit<ApplyRequest, "toSync" | "secretsResults">,
 ): Promise<void> {
   const { access } = request;
   const users = found.filter(isUserResource);
   const leaving = users.filter((one) => !shouldExistInMysql(one) && !isUpToDate(one));
-  const allPrepared =
-    !access || users.every((one) => !shouldExistInMysql(one) || dependencies.areSecretsCurrent(one, access));
-  if (leaving.length > 0 && !allPrepared)
+  const isPrepared = (one: UserResource): boolean =>
+    !access ||
+    !shouldExistInMysql(one) ||
+    dependencies.areSecretsCurrent(one, access, getSecretsAccess(one, request));
+  if (leaving.length > 0 && !users.every(isPrepared))
     await sendAccountRemovals(dependencies, { ...request, toSync: leaving, secretsResults: new Map() });
 }
+
+const getSecretsAccess = (
+  user: UserResource,
+  { cluster, rejections }: Pick<ApplyRequest, "cluster" | "rejections">,
+): SecretsAccess =>
+  cluster ? chooseSecretsAccess(user, cluster, rejections.get(getAccountResourceKey(user))) : "none";
 
 async function prepareAll(
   dependencies: AccountReconcileDependencies,
   runner: AccountBatchRunner,
-  { toSync, access }: Pick<AccountSyncRequest, "toSync" | "access">,
+  request: Omit<ApplyRequest, "secretsResults">,
   replicated: ReadonlyMap<string, ReplicatedResource>,
 ): Promise<ReadonlyMap<string, UserSecretsResult>> {
+  const { toSync, access } = request;
   const prepared = new Map<string, UserSecretsResult>();
   if (!access) return prepared;
   const users = toSync
     .filter(isUserResource)
-    .filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+    .filter((one) => one.metadata.deletionTimestamp === undefined || isLockedOnDeletion(one));
   await runner.runEach(users, async (user) => {
     const key = getAccountResourceKey(user);
-    prepared.set(key, await dependencies.prepareSecrets(user, access, replicated.get(key)?.login));
+    const observed = replicated.get(key);
+    if (observed && wasDroppedAtSource(user, observed)) dependencies.withdraw(user);
+    const options = { secretsAccess: getSecretsAccess(user, request), replicatedLogin: observed?.login };
+    prepared.set(key, await dependencies.prepareSecrets(user, access, options));
   });
   return prepared;
 }
+
+/** A promotion would create such an account again with its withdrawn password. */
+const wasDroppedAtSource = ({ status }: UserResource, { inspected, waitsFor }: ReplicatedResource): boolean =>
+  status?.counterpart !== undefined && waitsFor === undefined && inspected === undefined;
 
 /** Returns undefined if the status should stay unchanged. */
 function decideOutcome(
@@ -273,8 +360,7 @@ function decideOutcome(
   found: Pick<ResourceResult, "login" | "state">,
 ): AccountReconcileOutcome | undefined {
   const failure = found.login?.failure;
-  if (failure && shouldExistInMysql(object) && !isIgnorable(failure, object))
-    return buildApiFailureOutcome(object, failure);
+  if (failure && !isIgnorable(failure, object)) return buildApiFailureOutcome(object, failure);
   if ("report" in syncResult) return readOutcomeFromReport(syncResult.report, object, found);
   // A failover does not affect existing accounts, so only resources with pending changes report the wait.
   return isUpToDate(object) ? undefined : syncResult.buildPendingOutcome(object);
@@ -300,10 +386,15 @@ function decideRequeue(
   const logins = [...prepared.values()];
   const rotates = logins.some((login) => "record" in login && login.record.next);
   if (isWorking || rotates) return { requeueAfterMs: POLL_INTERVAL_MS };
+  if ("report" in syncResult && [...syncResult.report.users, ...syncResult.report.databases].some(isWaiting))
+    return { requeueAfterMs: WAITING_POLL_MS };
   if ("buildPendingOutcome" in syncResult && syncResult.retriesSoon)
     return { requeueAfterMs: AGENT_RETRY_MS };
   return logins.some(({ failure }) => failure) ? { requeueAfterMs: ACCOUNT_FAILURE_REQUEUE_MS } : undefined;
 }
+
+const isWaiting = ({ state, waitingGrants = [] }: DeclaredObjectState): boolean =>
+  state === "blocked" || waitingGrants.length > 0;
 
 const isUpToDate = ({ metadata, status }: AccountResource): boolean =>
   status?.phase === "Ready" &&
@@ -329,12 +420,34 @@ function readOutcomeFromReport(
   object: AccountResource,
   { login, state }: Pick<ResourceResult, "login" | "state">,
 ): AccountReconcileOutcome | undefined {
-  if (login && "reason" in login && shouldExistInMysql(object))
-    return buildPendingOutcome(object, login.reason, login.message);
-  if (state) return buildOutcomeFromAgentState(object, state);
+  const observed = state && {
+    ...buildOutcomeFromAgentState(object, state),
+    compromisedAt: findHandledCompromise(object, { login, state }),
+  };
+  const problem = shouldExistInMysql(object) ? findSecretProblem(login) : undefined;
+  if (problem) {
+    const { hosts, findings, compromisedAt } = observed ?? {};
+    return {
+      ...buildPendingOutcome(object, problem.reason, problem.message),
+      hosts,
+      findings,
+      compromisedAt,
+    };
+  }
+  if (observed) return observed;
   if (waitsFor === undefined) return undefined;
   const message = `The primary cannot apply this change yet: ${waitsFor}.${formatRetainPolicyHint(object)}`;
   return buildPendingOutcome(object, "ClusterUnavailable", message);
+}
+
+function findHandledCompromise(
+  { metadata }: AccountResource,
+  { login, state }: Pick<ResourceResult, "login" | "state">,
+): string | undefined {
+  const requests =
+    login && "record" in login && hasPasswords(state) ? (login.compromise?.requests ?? []) : [];
+  const request = readCompromiseRequest(metadata);
+  return requests.find((one) => one === request);
 }
 
 /** Indexes the report by resource key. A linear search would take seconds for thousands of resources. */
@@ -351,7 +464,6 @@ interface ResourceResult {
   readonly state?: DeclaredObjectState | undefined;
 }
 
-/** Updates the status, or removes the finalizer of a deleted resource that has been dropped. */
 async function applyResult(
   dependencies: AccountReconcileDependencies,
   object: AccountResource,
@@ -365,32 +477,29 @@ async function applyResult(
     const message = `Reverted a manual change in MySQL to match the spec: ${corrected.what}.`;
     await emitEvent(dependencies, object, "Reverted", message);
   }
-  const isGone = object.metadata.deletionTimestamp !== undefined && state?.state === "absent";
-  await (isGone
-    ? finishDeletion(dependencies, object, state.why)
-    : updateStatus(dependencies, object, result));
+  await updateStatus(dependencies, object, result);
 }
 
 const hasPasswords = (state: DeclaredObjectState | undefined): boolean =>
   state?.state === "applied" || state?.hasPasswords === true;
 
-const warnAccountNotDropped = (
-  dependencies: AccountReconcileDependencies,
-  user: UserResource,
-): Promise<void> => {
-  const { cluster } = user.spec;
-  const message = `Account ${getAccountName(user)} remains on the retained volumes of cluster ${cluster}. Its deletion cannot be recorded because Secret ${resourceNames.systemSecret(cluster)} is not managed by Porpoise. Drop the account manually after recreating the cluster.`;
-  return emitEvent(dependencies, user, "Refused", message);
-};
-
+/** `state` is undefined if the resource's namespace may not learn it. */
 async function finishDeletion(
   dependencies: AccountReconcileDependencies,
   object: AccountResource,
-  reason = "",
+  state: DeclaredObjectState | undefined,
 ): Promise<void> {
   await releaseResource(dependencies, object);
-  const message = `${isUserResource(object) ? "Account" : "Database"} ${object.status?.name ?? object.metadata.name} no longer exists in MySQL.`;
-  await emitEvent(dependencies, object, "Dropped", `${message} ${reason}`.trim());
+  if (!state) return;
+  const subject = `${isUserResource(object) ? "Account" : "Database"} ${object.status?.name ?? object.metadata.name}`;
+  const { why = "", keptDefiners = [] } = state;
+  if (isUserResource(object) && isLockedOnDeletion(object)) {
+    const message = `Locked account ${getAccountName(object)}. Create this MySQLUser again to unlock it.`;
+    if (state.hosts?.length) await emitEvent(dependencies, object, "Locked", message);
+  } else if (keptDefiners.length > 0)
+    await emitEvent(dependencies, object, "DefinerKept", describeKeptDefiners(object, keptDefiners));
+  else
+    await emitEvent(dependencies, object, "Dropped", `${subject} no longer exists in MySQL. ${why}`.trim());
 }
 
 const emitEvent = (
@@ -412,23 +521,18 @@ async function updateStatus(
   const stored = await dependencies.kube
     .patchStatus(toObjectRef(object), patch, resourceVersion)
     .catch(ignoreStaleWrite);
-  if (stored) dependencies.onStored(stored as AccountResource, resourceVersion);
+  if (!stored) return;
+  dependencies.onStored(stored as AccountResource, resourceVersion);
+  if (!isUserResource(object)) return;
+  for (const [field, reason, describe] of FINDING_EVENTS) {
+    const items = outcome.findings?.[field] ?? [];
+    if (items.some((one) => object.status?.[field]?.includes(one) !== true))
+      await emitEvent(dependencies, object, reason, describe(object, items));
+  }
 }
 
-/**
- * Ignores the error if the object was changed or deleted, because the watch will trigger another reconcile.
- */
-function ignoreStaleWrite(error: unknown): undefined {
-  if (!(error instanceof KubeError) || ![404, 409].includes(error.status)) throw error;
-  return undefined;
-}
-
-async function releaseResource(
-  { kube }: AccountReconcileDependencies,
-  object: AccountResource,
-): Promise<void> {
-  if (isUserResource(object) && isRetainedOnDeletion(object))
-    for (const secret of [getConnectionSecretName(object), getClientCertificateSecretName(object)])
-      await orphanUserSecret(kube, object, secret).catch(ignoreStaleWrite);
-  await removeRecordFinalizer(kube, object).catch(ignoreStaleWrite);
-}
+/** The status remembers which objects an event has named. */
+const FINDING_EVENTS = [
+  ["keptDefiners", "DefinerKept", describeKeptDefiners],
+  ["brokenObjects", "ObjectsBroken", describeBrokenObjects],
+] as const;

@@ -3,9 +3,9 @@
  * Accounts and databases have their own queue (accountController.ts), so that hundreds of them cannot delay
  * the handling of a failover, and a slow cluster reconcile cannot delay them.
  */
-import type { AccountsReport } from "../../../api/wire/accountsReport";
+import { MAX_REPORTED_ITEMS, type AccountsReport } from "../../../api/wire/accountsReport";
 import { usesExternalCertificate } from "../../../api/plan/effectiveOptions";
-import type { PasswordPolicy, DesiredLogin } from "../../../api/wire/users";
+import type { PasswordPolicy, DesiredLogin, DesiredUser } from "../../../api/wire/users";
 import { resourceNames } from "../../../api/kinds/names";
 import { isExternalSourceName } from "../../../api/kinds/externalSource";
 import { deriveLoginKey } from "../../../api/mysql/linkAccount";
@@ -16,7 +16,11 @@ import { buildPasswordPolicy } from "./policy";
 import { proxyNeedsPasswords } from "./proxyAccounts";
 import { rotateBuiltInPasswords } from "./builtInPasswords";
 import { RecreatedSecretTracker } from "./recreatedSecrets";
-import { readPendingAccountDrops, type PendingAccountDrop } from "./pendingDrops";
+import { listKeptDefiners, readPendingAccountDrops, type PendingAccountDrop } from "./pendingDrops";
+import { readPendingAccountLocks } from "./pendingLocks";
+import { summariseFindings } from "./outcome";
+import { withdrawCompromisedLogins } from "./builtInCompromise";
+import { falseCondition } from "../../core/reconciler/statusFacts";
 import {
   getAgentAddress,
   type AgentAddress,
@@ -55,8 +59,9 @@ export interface ClusterAccountContext {
   readonly policy?: PasswordPolicy;
   /** The built-in accounts whose passwords are being rotated. */
   readonly logins?: readonly DesiredLogin[];
-  /** Accounts to drop because their MySQLUser was deleted while the cluster did not exist. */
+  /** Accounts to drop or lock, whose MySQLUsers no longer exist. */
   readonly pendingDrops?: readonly PendingAccountDrop[];
+  readonly pendingLocks?: readonly DesiredUser[];
   /** Set if the proxies check passwords. It changes whenever the app or root Secret does. */
   readonly proxySecretVersions?: string;
   /** MySQL Router may accept plain-text logins: it does so only with a user-supplied certificate. */
@@ -74,10 +79,11 @@ export const hasClusterAccountSettings = ({
   policy,
   logins,
   pendingDrops,
+  pendingLocks,
   proxySecretVersions,
   behindRouter,
 }: Partial<ClusterAccountContext> = {}): boolean =>
-  (policy ?? logins ?? pendingDrops ?? proxySecretVersions ?? behindRouter) !== undefined;
+  (policy ?? logins ?? pendingDrops ?? pendingLocks ?? proxySecretVersions ?? behindRouter) !== undefined;
 
 /** Holds each cluster's account context by "namespace/name". */
 export class ClusterAccountRegistry {
@@ -105,9 +111,14 @@ export class ClusterAccountRegistry {
   /** True if every proxy that checks passwords knows the password with this hash. */
   isKnownToProxies: (cluster: string, hash: string) => boolean = () => true;
 
-  /** Records which passwords of the built-in accounts the primary has applied. */
-  recordAppliedLogins(cluster: string, { users }: AccountsReport): void {
-    const known = (this.contexts.get(cluster)?.logins ?? []).filter(({ owner }) =>
+  /** The objects that keep the accounts of deleted MySQLUsers, by cluster. */
+  readonly keptDefiners = new Map<string, readonly string[]>();
+
+  /** Records the primary's report on the settings in `sent`, which may be older than the current ones. */
+  recordReport(cluster: string, sent: ClusterAccountContext | undefined, report: AccountsReport): void {
+    const { users, isComplete } = report;
+    if (isComplete) this.keptDefiners.set(cluster, listKeptDefiners(sent?.pendingDrops ?? [], report));
+    const known = (sent?.logins ?? []).filter(({ owner }) =>
       users.some((state) => state.owner === owner && state.hasPasswords === true),
     );
     this.appliedHashes.set(cluster, new Set(known.flatMap(({ hashes }) => hashes)));
@@ -124,7 +135,7 @@ function fingerprintContext(access: ClusterAccountContext | undefined): string {
   const { policy, logins, pendingDrops, proxySecretVersions, behindRouter } = access ?? {};
   const agents = [leader?.address.ip, leader?.leadership, members];
   const site = [access?.source, access?.peerCluster, access?.loginKey];
-  const settings = [policy, logins, pendingDrops, proxySecretVersions, behindRouter];
+  const settings = [policy, logins, pendingDrops, access?.pendingLocks, proxySecretVersions, behindRouter];
   return JSON.stringify([...agents, ...site, caBundle, host, port, splitAddress, ...settings]);
 }
 
@@ -133,18 +144,29 @@ export const createAccountAccessReconciler = (registry: ClusterAccountRegistry):
   permissions: ACCOUNT_PERMISSIONS,
   reconcile: async (context) => {
     const key = `${context.namespace}/${context.name}`;
-    const isInMysql = (hash: string): boolean =>
-      registry.appliedHashes.get(key)?.has(hash) === true && registry.isKnownToProxies(key, hash);
-    const logins = await rotateBuiltInPasswords(context, isInMysql, registry.recreatedSecrets);
+    const isApplied = (hash: string): boolean => registry.appliedHashes.get(key)?.has(hash) === true;
+    const isInMysql = (hash: string): boolean => isApplied(hash) && registry.isKnownToProxies(key, hash);
+    const site = describeSiteRole(context);
+    const { secrets, supplied, ...compromises } = await withdrawCompromisedLogins(context, {
+      isApplied,
+      isReplica: site.source !== undefined,
+    });
+    const rotated = await rotateBuiltInPasswords(
+      { ...context, secrets },
+      isInMysql,
+      registry.recreatedSecrets,
+    );
+    const logins = [...rotated, ...supplied];
     // A removed policy is sent as an empty one, so that its settings are cleared from the accounts.
     const policy = buildPasswordPolicy(context.cluster.spec.passwords) ?? (registry.get(key)?.policy && {});
-    const pendingDrops = readPendingAccountDrops(
-      context.secrets.get(resourceNames.systemSecret(context.name)),
-    );
+    const systemSecret = context.secrets.get(resourceNames.systemSecret(context.name));
+    const pendingDrops = readPendingAccountDrops(systemSecret);
+    const pendingLocks = readPendingAccountLocks(systemSecret);
     const host = context.observed.applicationHost ?? (await readApplicationHost(context));
     registry.update(key, {
       ...buildAccountContext(context, host),
-      ...describeSiteRole(context),
+      ...site,
+      ...(pendingLocks.length > 0 && { pendingLocks }),
       ...(pendingDrops.length > 0 && { pendingDrops }),
       ...(policy && { policy }),
       ...(logins.length > 0 && { logins }),
@@ -152,9 +174,28 @@ export const createAccountAccessReconciler = (registry: ClusterAccountRegistry):
       ...(context.cluster.spec.proxy?.type === "router" &&
         usesExternalCertificate(context.cluster.spec) && { behindRouter: true }),
     });
-    return {};
+    const keptDefiners = pendingDrops.length > 0 ? registry.keptDefiners.get(key) : [];
+    return { accounts: { ...compromises, keptDefiners } };
   },
+  conditions({ cluster, observed: { accounts } }) {
+    const { problems = [], keptDefiners } = accounts ?? {};
+    if (problems.length > 0)
+      return [falseCondition("AccountsSettled", "PasswordCompromised", problems.join(" "))];
+    // After a restart of the controller, the objects are unknown until the primary has reported.
+    const before = cluster.status?.conditions?.find(({ reason }) => reason === "DefinerKept")?.message;
+    const message = keptDefiners ? describeRemainingDefiners(keptDefiners) : before;
+    return message === undefined ? [] : [falseCondition("AccountsSettled", "DefinerKept", message)];
+  },
+  requeueAfterMs: (_status, { accounts }) => (accounts?.isCompromisePending ? COMPROMISE_POLL_MS : undefined),
 });
+
+/** No watch reports that MySQL has replaced a compromised password. */
+const COMPROMISE_POLL_MS = 1_000;
+
+const describeRemainingDefiners = (objects: readonly string[]): string | undefined =>
+  objects.length === 0
+    ? undefined
+    : `The accounts of deleted MySQLUsers cannot log in, but are kept as the definers of ${summariseFindings(objects, MAX_REPORTED_ITEMS)}. Drop these objects, or run for each such account: kubectl porpoise users reassign NAME --to=ACCOUNT.`;
 
 function describeSiteRole({
   observed: { sourceCluster },

@@ -6,7 +6,8 @@ import { shouldExistInMysql } from "./desiredAccounts";
 import { buildApiFailureOutcome, buildPendingOutcome, type AccountReconcileOutcome } from "./outcome";
 import type { ReplicatedResource } from "./replicatedAccounts";
 import { isUserResource, type AccountResource } from "./resources";
-import type { PreparedUserLogin, UserSecretsResult } from "./secrets";
+import { findSecretProblem, type PreparedUserLogin, type UserSecretsResult } from "./secrets";
+import { listNewRequests, readCompromiseRequest } from "./compromise";
 
 export function buildReplicatedOutcome(
   object: AccountResource,
@@ -51,8 +52,9 @@ function compareWithSource(
     return differs(
       `${subject} has another owner in ${source}. Declare it at both sites from one namespace or from namespaces that their clusters trust, or set spec.adopt: true.`,
     );
-  if (login && "reason" in login) return buildPendingOutcome(object, login.reason, login.message);
-  const differences = listDifferences(object, replicated, login);
+  const problem = findSecretProblem(login);
+  if (problem) return buildPendingOutcome(object, problem.reason, problem.message);
+  const differences = listDifferences(object, replicated, login && "record" in login ? login : undefined);
   return differences.length > 0
     ? differs(differences.join(" "))
     : ready(`${subject} is replicated from ${source} and matches the spec.`);
@@ -76,6 +78,10 @@ function listDifferences(
       supplied === undefined
         ? "Let the source share its password (docs/disaster-recovery.md), or supply one in spec.password at both sites."
         : "Store the same password at both sites.",
+    );
+  if (listNewRequests(login.compromise, [readCompromiseRequest(object.metadata)]).length > 0)
+    differences.push(
+      `The password was reported as compromised and is unchanged. Report it in ${source} too.`,
     );
   if (object.spec.require === "x509" && login.subject !== inspected?.subject)
     differences.push(

@@ -18,13 +18,17 @@ export class AccountResourceCache {
     this.upsert(object);
   }
 
-  upsert(object: AccountResource): void {
+  /** Returns false for an outdated object. Applying an old `ensure: absent` again would discard a password. */
+  upsert(object: AccountResource): boolean {
     const key = getAccountResourceKey(object);
-    const { resourceVersion } = object.metadata;
-    if (resourceVersion !== undefined && this.supersededVersions.get(key) === resourceVersion) return;
+    const { resourceVersion, uid, generation = 0 } = object.metadata;
+    if (resourceVersion !== undefined && this.supersededVersions.get(key) === resourceVersion) return false;
+    const cached = this.objects.get(key)?.metadata;
+    if (cached && cached.uid === uid && generation < (cached.generation ?? 0)) return false;
     this.objects.set(key, object);
     const cluster = getRecordClusterKey(object);
     this.byCluster.set(cluster, (this.byCluster.get(cluster) ?? new Set()).add(key));
+    return true;
   }
 
   remove(object: Pick<AccountResource, "kind" | "metadata">): void {

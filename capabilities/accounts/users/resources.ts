@@ -38,6 +38,17 @@ export const isUserResource = (object: AccountResource): object is UserResource 
 export const isDatabaseResource = (object: AccountResource): object is DatabaseResource =>
   object.kind === MYSQLDATABASE_KIND;
 
+/** `ensure: absent` drops the account regardless of the policy. */
+export const isLockedOnDeletion = (object: AccountResource): boolean =>
+  isUserResource(object) &&
+  object.metadata.deletionTimestamp !== undefined &&
+  object.spec.deletionPolicy === "lock" &&
+  object.spec.ensure !== "absent";
+
+/** Whether the user's Secrets outlive the resource. */
+export const keepsCredentials = ({ spec }: UserResource): boolean =>
+  (spec.deletionPolicy ?? "delete") !== "delete" && spec.ensure !== "absent";
+
 /**
  * The webhooks' validation rules, which the controller runs again. `others` holds the earlier resources with
  * the same name in MySQL.

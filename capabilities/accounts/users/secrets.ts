@@ -14,13 +14,17 @@ import { createPasswordGenerator } from "../connection/password";
 import type { Secret } from "../../../lib/kube/objects";
 import { recordKubeEvents } from "../../../lib/kube/events";
 import {
+  getClientCertificateSecretName,
+  readClientSubject,
   reconcileClientCertificate,
   type ClientCertificateContext as Certificates,
 } from "./clientCertificate";
 import { buildConnectionSecretValues, findDefaultDatabase, parseUriPassword } from "./connection";
 import type { UserResource } from "./resources";
 import {
+  deleteUserSecret,
   isSecretManagedForUser,
+  readCurrentUserSecret,
   readUserSecret,
   writeUserSecret,
   type SecretsClient,
@@ -28,6 +32,8 @@ import {
 } from "./managedSecrets";
 import type { AccountApiFailure } from "./apiFailure";
 import {
+  createPasswordRecord,
+  updatePasswordRecord,
   isPasswordInRecord,
   parsePasswordRecord,
   listActivePasswords,
@@ -39,6 +45,18 @@ import {
   type PasswordRotationState,
 } from "./passwords";
 import { followReplicatedLogin, type ReplicatedLogin } from "./replicatedLogin";
+import {
+  COMPROMISE_KEY,
+  createUnusableRecord,
+  describeCompromisedSecret,
+  isCompromisedPassword,
+  listNewRequests,
+  parseCompromiseRecord,
+  readCompromiseRequest,
+  recordCompromise,
+  type CompromiseRecord,
+} from "./compromise";
+import type { SecretsAccess } from "./restrictions";
 import { getUserLabelValue } from "./userLabel";
 
 export interface UserSecretsContext {
@@ -58,8 +76,9 @@ export interface UserSecretsContext {
   readonly passwords: MySQLCluster["spec"]["passwords"];
   /** The password hashes that the primary has confirmed. */
   readonly acceptedHashes: ReadonlySet<string>;
-  /** The record last seen in the connection Secret, if the controller remembers one. */
-  readonly previousRecord?: PasswordRecord;
+  /** What the connection Secret last held, if the controller remembers it. */
+  readonly previous?: Pick<PreparedUserLogin, "record" | "compromise">;
+  readonly secretsAccess: SecretsAccess;
   readonly tls: Certificates["tls"];
   readonly hasCertificate: boolean;
   /** Set while the account is replicated from another cluster, which then decides the password. */
@@ -79,13 +98,24 @@ export interface PreparedUserLogin {
   readonly subject?: string;
   /** On a replica cluster: the desired password is the current one of the replicated account. */
   readonly matchesSource?: boolean;
+  readonly compromise?: CompromiseRecord;
+  /** Set if the desired password cannot be used, while `record` must still be applied. */
+  readonly problem?: SecretProblem;
   /** Set if the Secrets could not be updated. The account then keeps its previous passwords. */
   readonly failure?: AccountApiFailure;
 }
 
+export interface SecretProblem {
+  readonly reason: ConditionReason;
+  readonly message: string;
+}
+
 export type UserSecretsResult =
   | PreparedUserLogin
-  | { readonly reason: ConditionReason; readonly message: string; readonly failure?: AccountApiFailure };
+  | (SecretProblem & { readonly failure?: AccountApiFailure });
+
+export const findSecretProblem = (result: UserSecretsResult | undefined): SecretProblem | undefined =>
+  result && ("reason" in result ? result : result.problem);
 
 export const getConnectionSecretName = ({ metadata }: Pick<MySQLUser, "metadata">): string =>
   `${metadata.name}-mysql`;
@@ -93,40 +123,211 @@ export const getConnectionSecretName = ({ metadata }: Pick<MySQLUser, "metadata"
 export const PASSWORD_HASHES_KEY = "password-hashes";
 export const NEXT_PASSWORD_KEY = "next-password";
 
+/** Deletes the password and the client certificate. Only the memory of a compromised supplied password stays. */
+export async function discardUserSecrets(kube: SecretsClient, user: UserResource): Promise<void> {
+  await deleteUserSecret(kube, user, getClientCertificateSecretName(user));
+  const name = getConnectionSecretName(user);
+  const storedSecret = await readCurrentUserSecret(kube, user, name);
+  if (!storedSecret || !isSecretManagedForUser(storedSecret, user)) return;
+  const compromise = decodeSecretValue(storedSecret, COMPROMISE_KEY);
+  await (user.spec.password && compromise !== ""
+    ? writeUserSecret(kube, { user, name, storedSecret }, { [COMPROMISE_KEY]: compromise })
+    : deleteUserSecret(kube, user, name));
+}
+
 export async function reconcileUserSecrets(
   context: UserSecretsContext,
   user: UserResource,
 ): Promise<UserSecretsResult> {
-  const { kube } = context;
+  const { kube, secretsAccess } = context;
   const name = getConnectionSecretName(user);
-  const passwordRef = user.spec.password;
-  if (passwordRef?.secretName === name)
+  const notCreated = buildSecretProblem(`Secret ${name} is not created for this MySQLUser.`);
+  if (user.spec.ensure === "absent" || secretsAccess === "none") return notCreated;
+  if (user.spec.password?.secretName === name)
     return buildSecretProblem(
       `Secret ${name} is managed by Porpoise. Set spec.password.secretName to a different Secret.`,
     );
-  const storedSecret = context.isNewSecret ? undefined : await readUserSecret(kube, user, name);
+  const isNew = context.isNewSecret && secretsAccess === "full";
+  const storedSecret = isNew ? undefined : await readCurrentUserSecret(kube, user, name);
   if (storedSecret && !isSecretManagedForUser(storedSecret, user))
     return buildSecretProblem(
       `Secret ${name} already exists and does not belong to this MySQLUser. Delete or rename one of them.`,
     );
-  const suppliedPassword = passwordRef && (await readSuppliedPassword(kube, user, passwordRef));
-  if (typeof suppliedPassword === "object") return suppliedPassword;
-  const minLength = findUnmetMinLength(context, {
-    password: suppliedPassword ?? decodeSecretValue(storedSecret, "password"),
-    storedSecret,
-  });
-  if (minLength !== undefined)
-    return buildSecretProblem(
-      `The password in Secret ${passwordRef?.secretName ?? name} is too short. Set one with at least ${minLength} characters, as the cluster's spec.passwords.policy.minLength requires.`,
+  const target = { user, name, storedSecret, ...readHistory(context, user, storedSecret) };
+  if (secretsAccess === "readOnly") return (await readStoredLogin(kube, target)) ?? notCreated;
+  return secretsAccess === "full" || mayHaveAccount(target) ? reconcileLogin(context, target) : notCreated;
+}
+
+/** A Secret exists before its account does, so it also stands for an account that the status has yet to show. */
+const mayHaveAccount = ({ record, user }: LoginTarget): boolean =>
+  record !== undefined || (user.status?.hosts ?? []).length > 0;
+
+async function readStoredLogin(
+  kube: SecretsClient,
+  { user, name, record, compromise }: LoginTarget,
+): Promise<PreparedUserLogin | undefined> {
+  if (!record) return undefined;
+  const subject = await readClientSubject(kube, user);
+  return { secret: name, record, compromise, subject, passwords: {}, plainPasswords: [] };
+}
+
+interface LoginTarget extends UserSecretTarget {
+  readonly record: PasswordRecord | undefined;
+  readonly compromise: CompromiseRecord | undefined;
+}
+
+function readHistory(
+  { previous, now }: UserSecretsContext,
+  { status }: UserResource,
+  stored: Secret | undefined,
+): Pick<LoginTarget, "record" | "compromise"> {
+  if (stored)
+    return {
+      record: parsePasswordRecord(decodeSecretValue(stored, PASSWORD_HASHES_KEY)),
+      compromise: parseCompromiseRecord(decodeSecretValue(stored, COMPROMISE_KEY)),
+    };
+  if (previous) return { record: withoutNextPassword(previous.record), compromise: previous.compromise };
+  // Only the status is left. A supplied password that it calls compromised has to be withdrawn again.
+  const isWaiting = status?.conditions?.some(({ reason }) => reason === "PasswordCompromised");
+  const requests = isWaiting ? [] : listNewRequests(undefined, [status?.compromisedAt]);
+  return { record: undefined, compromise: recordCompromise(undefined, { requests }, now) };
+}
+
+async function reconcileLogin(context: UserSecretsContext, target: LoginTarget): Promise<UserSecretsResult> {
+  const { user, name, storedSecret, compromise } = target;
+  const supplied = user.spec.password && (await readSuppliedPassword(context.kube, user, user.spec.password));
+  // A request that only the status has means that the Secret was restored from an older copy.
+  const requests = listNewRequests(compromise, [
+    user.status?.compromisedAt,
+    readCompromiseRequest(user.metadata),
+  ]);
+  if (requests.length > 0 && !context.replicatedLogin)
+    return withCertificate(
+      context,
+      user,
+      () => replaceCompromisedLogin(context, target, { requests, supplied }),
+      true,
     );
+  const password = typeof supplied === "string" ? supplied : undefined;
+  const problem = typeof supplied === "object" ? supplied : findPasswordProblem(context, target, password);
+  if (problem && !compromise) return problem;
+  if (problem) return withCertificate(context, user, () => keepPublishedLogin(context, target, problem));
   if (!storedSecret && awaitsSharedPassword(context, user))
     return {
       reason: "NotReplicated",
       message: `Waiting for the source cluster to share the password for Secret ${name} (docs/disaster-recovery.md).`,
     };
   return withCertificate(context, user, () =>
-    updateConnectionSecret(context, { user, name, storedSecret }, suppliedPassword),
+    context.replicatedLogin
+      ? publishReplicatedLogin(context, target, {
+          replicatedLogin: context.replicatedLogin,
+          requests,
+          password,
+        })
+      : updateConnectionSecret(context, target, password),
   );
+}
+
+/** Checks only new passwords, so that adding a policy locks nobody out. */
+function findPasswordProblem(
+  { passwords }: UserSecretsContext,
+  { user, name, storedSecret, record, compromise }: LoginTarget,
+  supplied: string | undefined,
+): SecretProblem | undefined {
+  const password = supplied ?? decodeSecretValue(storedSecret, "password");
+  const minLength = passwords?.policy?.minLength ?? 0;
+  const isShort = [...password].length < minLength;
+  if (password === "" || (!isShort && !compromise) || isPasswordInRecord(record, password)) return undefined;
+  const secret = user.spec.password?.secretName ?? name;
+  if (isCompromisedPassword(compromise, password))
+    return { reason: "PasswordCompromised", message: describeCompromisedSecret(secret) };
+  return isShort
+    ? buildSecretProblem(
+        `The password in Secret ${secret} is too short. Set one with at least ${minLength} characters, as the cluster's spec.passwords.policy.minLength requires.`,
+      )
+    : undefined;
+}
+
+/** Replaces both passwords in one write. A supplied password is published only if it is a different one. */
+async function replaceCompromisedLogin(
+  context: UserSecretsContext,
+  target: LoginTarget,
+  {
+    requests,
+    supplied,
+  }: { readonly requests: readonly string[]; readonly supplied?: string | SecretProblem },
+): Promise<PreparedUserLogin> {
+  const { kube, now, passwords } = context;
+  const { user, name, storedSecret } = target;
+  // A manifest can carry the annotation from an earlier life of the resource.
+  const predatesUser =
+    user.status?.secret === undefined &&
+    requests.every((one) => Date.parse(one) < Date.parse(user.metadata.creationTimestamp ?? ""));
+  const known =
+    typeof supplied === "string" && !predatesUser ? supplied : decodeSecretValue(storedSecret, "password");
+  const { hashes = [] } = target.record ?? (known === "" ? {} : createPasswordRecord(known, now));
+  const next = {
+    ...target,
+    record: undefined,
+    compromise: recordCompromise(target.compromise, { requests, hashes }, now),
+  };
+  const password = typeof supplied === "string" ? supplied : createPasswordGenerator(passwords)();
+  const problem =
+    typeof supplied === "object" ? supplied : supplied && findPasswordProblem(context, next, supplied);
+  const login = await (problem
+    ? keepPublishedLogin(context, next, problem)
+    : publishLogin(context, next, { password, record: createPasswordRecord(password, now) }));
+  const message = `Withdrew the compromised passwords of account ${getAccountName(user)}. ${problem ? problem.message : `Secret ${name} has a new password.`}`;
+  if (hashes.length > 0)
+    await recordKubeEvents({ kube }, user, [{ reason: "PasswordsRotated", message }], now);
+  return login;
+}
+
+/** Keeps the password that works. If there is none, the Secret gets an empty one and MySQL an unknown one. */
+async function keepPublishedLogin(
+  context: UserSecretsContext,
+  target: LoginTarget,
+  problem: SecretProblem,
+): Promise<PreparedUserLogin> {
+  const { storedSecret, record, user } = target;
+  const published = parseUriPassword(decodeSecretValue(storedSecret, "uri")) ?? "";
+  const state =
+    record && published !== "" && isPasswordInRecord(record, published)
+      ? { password: published, record: updatePasswordRecord(published, withoutNextPassword(record), context) }
+      : { password: "", record: record ?? createUnusableRecord(context.now) };
+  const login = await publishLogin(context, target, state);
+  // The write has undone the edit of a generated password.
+  return user.spec.password ? { ...login, problem } : login;
+}
+
+/** A compromise counts as handled once the source has changed the password, or a promotion would repeat it. */
+async function publishReplicatedLogin(
+  context: UserSecretsContext,
+  target: LoginTarget,
+  {
+    replicatedLogin,
+    requests,
+    password,
+  }: {
+    readonly replicatedLogin: ReplicatedLogin;
+    readonly requests: readonly string[];
+    readonly password?: string;
+  },
+): Promise<PreparedUserLogin> {
+  const followed = followReplicatedLogin(
+    readPasswordState(context, target, password),
+    replicatedLogin,
+    context,
+  );
+  const { matchesSource, record } = followed;
+  const isReplaced = (one: string): boolean =>
+    matchesSource === true && Date.parse(one) <= Date.parse(record.changedAt);
+  const compromise = recordCompromise(
+    target.compromise,
+    { requests: requests.filter(isReplaced) },
+    context.now,
+  );
+  return { ...(await publishLogin(context, { ...target, compromise }, followed)), matchesSource };
 }
 
 const awaitsSharedPassword = ({ replicatedLogin }: UserSecretsContext, { spec }: UserResource): boolean =>
@@ -138,9 +339,15 @@ async function withCertificate(
   context: UserSecretsContext,
   user: UserResource,
   prepareLogin: () => Promise<PreparedUserLogin>,
+  isCompromised = false,
 ): Promise<UserSecretsResult> {
   const certificate = await reconcileClientCertificate(
-    { ...context, secretExists: context.hasCertificate, requiredSubject: context.replicatedLogin?.subject },
+    {
+      ...context,
+      isCompromised,
+      secretExists: context.hasCertificate,
+      requiredSubject: context.replicatedLogin?.subject,
+    },
     user,
   );
   if (typeof certificate === "string") return buildSecretProblem(certificate);
@@ -152,22 +359,14 @@ async function withCertificate(
 
 async function updateConnectionSecret(
   context: UserSecretsContext,
-  target: UserSecretTarget,
+  target: LoginTarget,
   suppliedPassword?: string,
 ): Promise<PreparedUserLogin> {
-  const { now, passwords, replicatedLogin } = context;
+  const { now, passwords } = context;
   const { user, storedSecret } = target;
   const generatePassword = createPasswordGenerator(passwords);
   const storedPassword = decodeSecretValue(storedSecret, "password");
-  const observed = readPasswordState(
-    context,
-    storedSecret,
-    suppliedPassword ?? (storedPassword || generatePassword()),
-  );
-  if (replicatedLogin) {
-    const followed = followReplicatedLogin(observed, replicatedLogin, context);
-    return { ...(await publishLogin(context, target, followed)), matchesSource: followed.matchesSource };
-  }
+  const observed = readPasswordState(context, target, suppliedPassword);
   const found = stagePasswordEdit(observed, context);
   const overlapMs = getEffectiveOverlapMs(context, user, found.record);
   const renewalDueMs =
@@ -187,10 +386,10 @@ async function updateConnectionSecret(
 
 async function publishLogin(
   { kube, cluster, caBundle, host, port, splitAddress }: UserSecretsContext,
-  target: UserSecretTarget,
+  target: LoginTarget,
   { password, next, record }: PasswordRotationState,
 ): Promise<PreparedUserLogin> {
-  const { user, name } = target;
+  const { user, name, compromise } = target;
   const login = { username: getAccountName(user), password, database: findDefaultDatabase(user.spec) };
   const needsTls = requiresTls(user);
   const input = { ...login, cluster, caBundle, host, port, needsTls };
@@ -201,34 +400,34 @@ async function publishLogin(
   const kept = {
     [PASSWORD_HASHES_KEY]: JSON.stringify(record),
     ...(next !== undefined && { [NEXT_PASSWORD_KEY]: next }),
+    ...(compromise && { [COMPROMISE_KEY]: JSON.stringify(compromise) }),
   };
   await writeUserSecret(kube, target, { ...values, ...kept });
   const passwordsByHash = needsTls ? {} : mapHashesToPasswords(record, [password, next, password.trim()]);
-  const plainPasswords = listActivePasswords(password, next);
-  return { secret: name, record, passwords: passwordsByHash, plainPasswords };
+  const plainPasswords = password === "" ? [] : listActivePasswords(password, next);
+  return { secret: name, record, compromise, passwords: passwordsByHash, plainPasswords };
 }
 
-const readPasswordState = (
-  context: UserSecretsContext,
-  stored: Secret | undefined,
-  desiredPassword: string,
-): ObservedPasswordState => ({
-  desiredPassword,
-  urlPassword: parseUriPassword(decodeSecretValue(stored, "uri")),
-  next: decodeSecretValue(stored, NEXT_PASSWORD_KEY) || undefined,
-  record: stored
-    ? parsePasswordRecord(decodeSecretValue(stored, PASSWORD_HASHES_KEY))
-    : recoverPreviousRecord(context),
-});
-
-/**
- * Deleting a Secret must not lock out clients that have read it. A staged next password is discarded, because
- * no client uses it yet.
- */
-function recoverPreviousRecord({ previousRecord }: UserSecretsContext): PasswordRecord | undefined {
-  if (!previousRecord?.next) return previousRecord;
-  return { hashes: previousRecord.hashes.slice(0, 1), changedAt: previousRecord.changedAt };
+function readPasswordState(
+  { passwords }: UserSecretsContext,
+  { storedSecret, record, compromise }: LoginTarget,
+  suppliedPassword: string | undefined,
+): ObservedPasswordState {
+  const urlPassword = parseUriPassword(decodeSecretValue(storedSecret, "uri"));
+  return {
+    desiredPassword:
+      suppliedPassword ??
+      (decodeSecretValue(storedSecret, "password") || createPasswordGenerator(passwords)()),
+    urlPassword,
+    next: decodeSecretValue(storedSecret, NEXT_PASSWORD_KEY) || undefined,
+    // The unknown password that followed a compromise needs no overlap.
+    record: compromise && urlPassword === "" ? undefined : record,
+  };
 }
+
+/** No client uses a staged password yet. The current one stays, so that deleting a Secret locks nobody out. */
+const withoutNextPassword = (record: PasswordRecord): PasswordRecord =>
+  record.next ? { hashes: record.hashes.slice(0, 1), changedAt: record.changedAt } : record;
 
 /** False for the account's first password. */
 const hadPasswordBefore = (
@@ -261,22 +460,6 @@ export function describePasswordChange(
     : `${change} The previous password works until ${until}.`;
 }
 
-/** Checks only new passwords, so that adding a policy locks nobody out. */
-function findUnmetMinLength(
-  { passwords }: UserSecretsContext,
-  { password, storedSecret }: { readonly password: string; readonly storedSecret: Secret | undefined },
-): number | undefined {
-  const minLength = passwords?.policy?.minLength ?? 0;
-  const count = [...password].length;
-  if (
-    count === 0 ||
-    count >= minLength ||
-    isPasswordInRecord(parsePasswordRecord(decodeSecretValue(storedSecret, PASSWORD_HASHES_KEY)), password)
-  )
-    return undefined;
-  return minLength;
-}
-
 /**
  * Pods may have the previous password mounted for this long, and another rotation would remove it from MySQL.
  */
@@ -306,14 +489,14 @@ function getRotationDueMs(
   return intervalMs === undefined ? undefined : changedMs + intervalMs;
 }
 
-const buildSecretProblem = (message: string): UserSecretsResult => ({ reason: "SecretMissing", message });
+const buildSecretProblem = (message: string): SecretProblem => ({ reason: "SecretMissing", message });
 
 /** Returns the password or a problem. The message does not reveal whether an unlabelled Secret exists. */
 async function readSuppliedPassword(
   kube: SecretsClient,
   user: UserResource,
   { secretName, key = "password" }: NonNullable<MySQLUser["spec"]["password"]>,
-): Promise<string | UserSecretsResult> {
+): Promise<string | SecretProblem> {
   const secret = await readUserSecret(kube, user, secretName);
   const label = getUserLabelValue(user);
   if (secret?.metadata.labels?.[LABEL.user] !== label)

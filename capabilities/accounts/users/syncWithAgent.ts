@@ -25,7 +25,8 @@ import { buildPendingOutcome, type AccountReconcileOutcome } from "./outcome";
 import type { PreparedUserLogin, UserSecretsResult } from "./secrets";
 import { mayInheritFrom, trustsNamespace } from "./counterparts";
 import { sealLogin } from "./sealedLogin";
-import { buildAccountDropRequests } from "./pendingDrops";
+import { buildDropRequest } from "./pendingDrops";
+import { listNewRequests, readCompromiseRequest } from "./compromise";
 
 export interface AccountSyncDependencies {
   readonly agents: Pick<AgentClient, "accounts" | "putAccounts">;
@@ -62,11 +63,12 @@ export async function syncAccountsWithAgent(
   const { leader } = access ?? {};
   if (!access || !leader)
     return buildWaitResult(isPaused ? `cluster ${name} to be unpaused` : `cluster ${name} to have a primary`);
-  const { policy, logins, behindRouter, pendingDrops = [] } = access;
-  const users = [...buildDesiredUsers(request), ...buildAccountDropRequests(pendingDrops, request.objects)];
+  const { policy, logins, behindRouter } = access;
+  const { users, usersWithoutPassword } = buildUserLists(request, access);
   const databases = buildDesiredDatabases(request);
   return sendDocument(dependencies, leader, {
     users,
+    ...(usersWithoutPassword.length > 0 && { usersWithoutPassword }),
     databases,
     ...(handover && { handover }),
     ...(policy && { policy }),
@@ -97,7 +99,8 @@ async function sendDocument(
 ): Promise<AccountSyncResult> {
   const { name, address, credentials, clusterId } = leader;
   const desired = buildAccountsDocument(clusterId, content);
-  const count = (content.users ?? []).length + (content.databases ?? []).length;
+  const { users = [], usersWithoutPassword = [], databases = [] } = content;
+  const count = users.length + usersWithoutPassword.length + databases.length;
   try {
     const current = await agents.accounts(address, credentials, count);
     if (current.revision === desired.revision) return { report: current };
@@ -142,7 +145,8 @@ function shareLogin(
   user: UserResource,
   { plainPasswords: [password = "", second], record }: PreparedUserLogin,
 ): Pick<DesiredUser, "sealedLogin"> {
-  if (!isReplicated || !cluster || access?.loginKey === undefined || user.spec.password) return {};
+  if (!isReplicated || !cluster || access?.loginKey === undefined || user.spec.password || password === "")
+    return {};
   const account = { owner: formatAccountOwner(user), name: getAccountName(user) };
   const isTrusted = trustsNamespace(cluster, user.metadata.namespace);
   return {
@@ -155,20 +159,54 @@ function shareLogin(
   };
 }
 
+/** Adds the requests that deleted MySQLUsers have left, unless they have been recreated. */
+function buildUserLists(
+  request: AccountSyncRequest,
+  { pendingDrops = [], pendingLocks = [] }: ClusterAccountContext,
+): { readonly users: readonly DesiredUser[]; readonly usersWithoutPassword: readonly DesiredUser[] } {
+  const declared = buildDesiredUsers(request);
+  const lacksPassword = ({ present, hashes }: DesiredUser): boolean => present && hashes.length === 0;
+  const recreated = new Set(request.objects.filter(isUserResource).map(formatAccountOwner));
+  // Without a new password, a recreated MySQLUser would keep the withdrawn one.
+  const waiting = new Set(declared.filter(lacksPassword).map(({ owner }) => owner));
+  const drops = pendingDrops.filter(({ owner }) => !recreated.has(owner) || waiting.has(owner));
+  const dropped = new Set(drops.map(({ owner }) => owner));
+  const locks = pendingLocks.filter(({ owner }) => !recreated.has(owner));
+  return {
+    users: [...declared.filter((one) => !lacksPassword(one)), ...drops.map(buildDropRequest)],
+    usersWithoutPassword: [...declared.filter(lacksPassword), ...locks].filter(
+      ({ owner }) => !dropped.has(owner),
+    ),
+  };
+}
+
+/** A user that should exist has no hashes if its password is unknown. */
 function buildDesiredUsers(request: AccountSyncRequest): readonly DesiredUser[] {
-  const { toSync, objects, secretsResults } = request;
+  const { toSync, objects, secretsResults, cluster } = request;
   const getCounterpart = createCounterpartLookup(request);
   const staying = new Set(objects.filter(isUserResource).filter(shouldExistInMysql).map(getAccountName));
-  return toSync.filter(isUserResource).flatMap((user) => {
+  return toSync.filter(isUserResource).map((user) => {
     const login = secretsResults.get(getAccountResourceKey(user));
     const ready = login && "record" in login && hasRequiredSubject(user, login) ? login : undefined;
-    const desired = buildDesiredUser(user, ready?.record.hashes ?? [], ready?.subject);
-    if (desired.present)
-      return ready ? [{ ...desired, ...getCounterpart(user), ...shareLogin(request, user, ready) }] : [];
+    const isTenant = !cluster || !trustsNamespace(cluster, user.metadata.namespace);
+    const desired = buildDesiredUser(user, ready?.record.hashes ?? [], { subject: ready?.subject, isTenant });
     // The agent knows only the owners in the document, so the account of an omitted owner would look unowned
     // and could be adopted and dropped.
-    return [{ ...desired, adopt: desired.adopt && !staying.has(desired.name) }];
+    if (!desired.present) return { ...desired, adopt: desired.adopt && !staying.has(desired.name) };
+    return {
+      ...desired,
+      ...getCounterpart(user),
+      ...(ready && shareLogin(request, user, ready)),
+      ...(ready?.compromise && { compromisedAt: ready.compromise.at }),
+      ...(keepsCompromisedPassword(user, ready) && { locked: true }),
+    };
   });
+}
+
+/** True if a compromise was reported and the Secrets could not be changed. A lock then takes their place. */
+function keepsCompromisedPassword({ metadata, status }: UserResource, login?: PreparedUserLogin): boolean {
+  const request = readCompromiseRequest(metadata);
+  return request !== status?.compromisedAt && listNewRequests(login?.compromise, [request]).length > 0;
 }
 
 /** Without its certificate's subject, the account would accept any client certificate. */

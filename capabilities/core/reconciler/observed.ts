@@ -2,6 +2,7 @@
  * The data that reconcilers pass to later reconcilers and to the status during one reconcile.
  * reconcilerOrder.ts declares which reconciler reads and writes each field.
  */
+import type { Secret } from "../../../lib/kube/objects";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import type { MyCnfOptions } from "../../../api/plan/effectiveOptions";
 import type { SourceWrite } from "../../../api/wire/link";
@@ -22,6 +23,16 @@ import type {
 export interface ObservedClusterState {
   /** The controller's client credentials for the agents. */
   readonly credentials: AgentTlsCredentials;
+  /** The app and root Secrets after their update, also if they are user-managed. */
+  readonly loginSecrets: readonly Secret[];
+  readonly accounts: {
+    /** MySQL has yet to replace a compromised password of a built-in account. */
+    readonly isCompromisePending: boolean;
+    /** The supplied passwords that are compromised, each as a sentence. */
+    readonly problems: readonly string[];
+    /** The objects that the accounts of deleted MySQLUsers define. Undefined until the primary has reported. */
+    readonly keptDefiners: readonly string[] | undefined;
+  };
   /** Problems in the account Secrets that the user must correct, each as a sentence. */
   readonly secretProblems: {
     /** Missing keys, without which no pod starts. */

@@ -23,7 +23,7 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
   // These create what the pods need.
   catalog: { writes: ["catalog", "prerequisitesUnknown"] },
   tls: { writes: ["tls", "credentials"] },
-  accounts: { after: ["tls"], writes: ["applicationHost", "secretProblems"] },
+  accounts: { after: ["tls"], writes: ["applicationHost", "secretProblems", "loginSecrets"] },
   config: { writes: ["options", "poolOptions"] },
   services: {},
   network: {},
@@ -79,7 +79,11 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
   },
   endpoints: { after: ["members"], reads: ["instances"], writes: ["publishError", "primaryProbe"] },
   // Reconciles MySQLUsers and MySQLDatabases.
-  declared: { after: ["members"], reads: ["applicationHost", "credentials", "instances", "sourceCluster"] },
+  declared: {
+    after: ["members"],
+    reads: ["applicationHost", "credentials", "instances", "sourceCluster", "loginSecrets"],
+    writes: ["accounts"],
+  },
   // Populates the volumes of instances that are rebuilt from a backup.
   filling: { after: ["templates"], reads: ["instances"], writes: ["volumePopulation"] },
   upgradeCheck: {

@@ -1,5 +1,7 @@
 /** Runs the controller for MySQLUsers and MySQLDatabases step by step, against a fake API and fake agents. */
 import { CLEANUP_FINALIZER } from "../../../api/kinds/labels";
+import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
+import type { DesiredUser } from "../../../api/wire/users";
 import type { MySQLDatabaseSpec } from "../../../api/kinds/mysqldatabase";
 import type { MySQLUserSpec } from "../../../api/kinds/mysqluser";
 import type {
@@ -7,6 +9,7 @@ import type {
   AccountResourceValidators,
 } from "../../../capabilities/accounts/users/resources";
 import { AccountController } from "../../../capabilities/accounts/users/accountController";
+import { createCertificateAuthority } from "../../../capabilities/core/cluster/secrets/certificates";
 import type { Secret } from "../../../lib/kube/objects";
 import { FakeAgents, FakeKube, buildSampleCluster, SAMPLE_CONTROLLER_SETTINGS } from "./fakes";
 
@@ -59,10 +62,52 @@ export class AccountsTestHarness {
     spec: object,
     more: Partial<AccountResource["metadata"]> = {},
   ): void {
-    const uid = `u${(this.uidCounter += 1)}`;
-    const metadata = { name, namespace: "retail", uid, generation: 1, finalizers: [CLEANUP_FINALIZER] };
+    const { namespace = "retail" } = more;
+    const stored = this.kube.find<AccountResource>(`${kind} ${namespace}/${name}`);
+    const { uid = `u${(this.uidCounter += 1)}`, generation = 0 } = stored?.metadata ?? {};
+    const metadata = { name, namespace, uid, generation: generation + 1, finalizers: [CLEANUP_FINALIZER] };
     const object = { apiVersion: "porpoise.dev/v1", kind, metadata: { ...metadata, ...more }, spec };
-    this.kube.put(object);
+    this.kube.put({ ...object, ...(stored?.status && { status: stored.status }) });
+  }
+
+  /** Simulates `kubectl delete`, and the watch event if the controller removes the finalizer. */
+  async delete(key: string): Promise<void> {
+    const stored = this.find(key);
+    this.kube.update(stored, { metadata: { deletionTimestamp: this.now.toISOString() } });
+    await this.reconcile();
+    if (!this.find(key)) this.controller.onDeleted(stored);
+  }
+
+  /** Creates the CA that signs client certificates. */
+  async createAuthority(): Promise<void> {
+    const { certificate, key } = await createCertificateAuthority(
+      "shop",
+      new Date(0),
+      new Date("2040-01-01"),
+    );
+    const data = { "tls.crt": btoa(certificate), "tls.key": btoa(key) };
+    this.kube.put({
+      apiVersion: "v1",
+      kind: "Secret",
+      metadata: { name: "shop-ca", namespace: "retail" },
+      data,
+    });
+  }
+
+  /** Simulates `kubectl edit mysqlcluster`. */
+  changeCluster(spec: MySQLClusterSpec): void {
+    this.kube.put(buildSampleCluster(spec, { annotations: { "porpoise.dev/initialised": "true" } }));
+  }
+
+  /** Returns the user's entry in the document, with or without a password. */
+  getSent(owner = "retail/api"): DesiredUser | undefined {
+    const { users = [], usersWithoutPassword = [] } = this.agents.desiredAccounts ?? {};
+    return [...users, ...usersWithoutPassword].find((one) => one.owner === owner);
+  }
+
+  listEvents(): string[] {
+    const events = this.kube.all("Event") as readonly { reason?: string; message?: string }[];
+    return events.map(({ reason, message }) => `${reason}: ${message}`);
   }
 
   applyUser(name: string, spec: Omit<MySQLUserSpec, "cluster"> = {}, more = {}): void {
@@ -93,8 +138,8 @@ export class AccountsTestHarness {
   }
 
   /** Returns a Secret's decoded values. */
-  readSecret(name: string): Record<string, string> {
-    const { data = {} } = this.kube.find<Secret>(`Secret retail/${name}`)!;
+  readSecret(name: string, namespace = "retail"): Record<string, string> {
+    const { data = {} } = this.kube.find<Secret>(`Secret ${namespace}/${name}`)!;
     return Object.fromEntries(
       Object.entries(data).map(([key, value]) => [key, Buffer.from(value, "base64").toString()]),
     );

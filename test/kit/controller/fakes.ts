@@ -218,15 +218,23 @@ export class FakeAgents implements AgentClient {
   /** Simulated MySQL errors, by the resource that owns the account or database. */
   readonly mysqlErrorsByOwner = new Map<string, string>();
 
+  /** What the agent reports besides the state that follows from the document, by owner. */
+  readonly reportsByOwner = new Map<string, Partial<DeclaredObjectState>>();
+
   async accounts(): Promise<AccountsReport> {
     const state = ({ owner, present }: { owner: string; present: boolean }): DeclaredObjectState => {
       const why = this.mysqlErrorsByOwner.get(owner);
       if (why !== undefined) return { owner, state: "refused", why };
-      return { owner, state: present ? "applied" : "absent" };
+      return { owner, state: present ? "applied" : "absent", ...this.reportsByOwner.get(owner) };
     };
-    const { revision, users = [], databases = [] } = this.desiredAccounts ?? {};
+    const { revision, users = [], usersWithoutPassword = [], databases = [] } = this.desiredAccounts ?? {};
     const isComplete = revision !== undefined;
-    return { revision, isComplete, users: users.map(state), databases: databases.map(state) };
+    return {
+      revision,
+      isComplete,
+      users: [...users, ...usersWithoutPassword].map(state),
+      databases: databases.map(state),
+    };
   }
 
   async putAccounts(

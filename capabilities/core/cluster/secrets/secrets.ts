@@ -140,19 +140,19 @@ export interface SecretChange {
 }
 
 /** Sends no request if nothing changes. Throws a KubeError with status 409 on a concurrent write. */
-export async function patchSecret(kube: KubeClient, secret: Secret, change: SecretChange): Promise<void> {
+export async function patchSecret(kube: KubeClient, secret: Secret, change: SecretChange): Promise<Secret> {
   const { ownerReferences, data } = change;
   const kept = findMissingNoPruneAnnotations({
     ...secret.metadata,
     ...(ownerReferences && { ownerReferences }),
   });
   const annotations = kept || change.annotations ? { ...kept, ...change.annotations } : undefined;
-  if (!ownerReferences && !annotations && !data) return;
+  if (!ownerReferences && !annotations && !data) return secret;
   const { resourceVersion } = secret.metadata; // Lists are replaced, so a concurrent write must conflict.
   const metadata = {
     resourceVersion,
     ...(ownerReferences && { ownerReferences }),
     ...(annotations && { annotations }),
   };
-  await kube.patch(toObjectRef(secret), { metadata, ...(data && { data }) });
+  return kube.patch<Secret>(toObjectRef(secret), { metadata, ...(data && { data }) });
 }
