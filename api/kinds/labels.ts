@@ -78,6 +78,8 @@ export const ANNOTATION = {
   compromised: "porpoise.dev/compromised",
   /** On Secret `<c>-app` or `<c>-root`: the last value of `compromised` that MySQL has acted on. */
   compromiseHandled: "porpoise.dev/compromise-handled",
+  /** On a MySQLUser, written by admission: identifies its last change to `ensure: absent`. */
+  withdrawn: "porpoise.dev/withdrawn",
   /** Like `rotate`, but for the certificates that the CA signs. */
   rotateCertificates: "porpoise.dev/rotate-certificates",
   /** On a MySQLBackupSchedule: each new value requests one restore test. */

@@ -1,5 +1,6 @@
 import { databaseAdmission, validateDatabase } from "../../webhooks/mysqldatabase/admission";
 import { userAdmission, validateUser } from "../../webhooks/mysqluser/admission";
+import { withWithdrawalMark } from "../../webhooks/mysqluser/withdrawal";
 import type { CapabilityDefinition } from "../capability";
 import { credentialsReconciler } from "./credentials/reconciler";
 import { AccountController } from "./users/accountController";
@@ -9,7 +10,7 @@ import { watchOwned, type Watch } from "../watching";
 export const accountsCapability: CapabilityDefinition = {
   name: "accounts",
   description: "Manages MySQL users, databases and the Secrets with their passwords",
-  admissionHandlers: { MySQLUser: userAdmission, MySQLDatabase: databaseAdmission },
+  admissionHandlers: { MySQLUser: withWithdrawalMark(userAdmission), MySQLDatabase: databaseAdmission },
   setUp({ kube, agents, log, settings, now, clusters }) {
     const validators = { user: validateUser, database: validateDatabase };
     // Users and databases have their own queue, so that thousands of them cannot delay a cluster's reconcile.

@@ -11,7 +11,7 @@ spec: {}
 databases: {}
 
 # The spec of each MySQLUser, by account name, such as { api: { grants: [{ scope: "orders.*", preset: readWrite }] } }.
-# Removing an entry keeps the account. To drop the account, set ensure: absent.
+# Removing an entry locks the account. To drop the account, set ensure: absent.
 users: {}
 
 # The spec of a MySQLBackupSchedule, such as { schedule: "30 1 * * *" }. It needs a store in spec.backup.stores.

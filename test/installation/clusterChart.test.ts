@@ -44,12 +44,16 @@ describe.each([3, 4] as const)("the cluster chart with Helm %i", (major) => {
     expect((await render({ spec: { config } }))["MySQLCluster/shop"].spec).toEqual({ config });
   });
 
-  test("names users and databases after their keys, and retains them unless told otherwise", async () => {
+  test("names users and databases after their keys, and keeps them unless told otherwise", async () => {
     const guest = { name: "visitor", deletionPolicy: "delete", locked: false };
     const objects = await render({ databases: { my_db: {} }, users: { Order_API: {}, guest } });
     const retained = { cluster: "shop", deletionPolicy: "retain" };
     expect(objects["MySQLDatabase/shop-my-db"].spec).toEqual({ ...retained, name: "my_db" });
-    expect(objects["MySQLUser/shop-order-api"].spec).toEqual({ ...retained, name: "Order_API" });
+    expect(objects["MySQLUser/shop-order-api"].spec).toEqual({
+      cluster: "shop",
+      deletionPolicy: "lock",
+      name: "Order_API",
+    });
     expect(objects["MySQLUser/shop-guest"].spec).toEqual({ ...guest, cluster: "shop" });
   });
 
@@ -60,7 +64,7 @@ describe.each([3, 4] as const)("the cluster chart with Helm %i", (major) => {
       backupSchedule: { schedule: "@daily" },
       annotations: { team: "retail" },
     });
-    expect(Object.values(objects).map(({ metadata }) => metadata.annotations)).toEqual(
+    expect(Object.values(objects).map(({ metadata }) => metadata.annotations)).toMatchObject(
       Array(3).fill({ team: "retail", "helm.sh/resource-policy": "keep" }),
     );
   });

@@ -38,6 +38,7 @@ import type { SecretsAccess } from "./restrictions";
 import { buildProxyLogin, ProxyAccountPublisher, type UserWithSecrets } from "./proxyAccounts";
 import {
   discardUserSecrets,
+  hasWithdrawnSecret,
   getConnectionSecretName,
   reconcileUserSecrets,
   type PreparedUserLogin,
@@ -344,6 +345,7 @@ export class AccountController {
       secretsAccess,
       secretsAccess === "existing" && user.status?.hosts,
       user.metadata.annotations?.[ANNOTATION.compromised],
+      user.metadata.annotations?.[ANNOTATION.withdrawn],
     ]);
   }
 
@@ -394,7 +396,7 @@ export class AccountController {
   private async discardWithdrawnSecrets(user: UserResource, kube: SecretsClient): Promise<void> {
     const key = getAccountResourceKey(user);
     const withdrawn = this.withdrawnUsers.get(key);
-    if (!withdrawn && user.spec.ensure !== "absent") return;
+    if (!withdrawn && user.spec.ensure !== "absent" && !(await hasWithdrawnSecret(kube, user))) return;
     this.userStates.delete(key);
     await discardUserSecrets(kube, user);
     if (this.withdrawnUsers.get(key) === withdrawn) this.withdrawnUsers.delete(key);

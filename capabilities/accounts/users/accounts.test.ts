@@ -26,7 +26,7 @@ test("a minimal MySQLUser gets an account, a password and a connection Secret", 
     {
       "ca.crt": "CA",
       "database": "shop_eu",
-      "go-dsn": "api:…@tcp(shop.retail.svc.cluster.local:3306)/shop_eu?tls=preferred&parseTime=true",
+      "go-dsn": "api:…@tcp(shop.retail.svc.cluster.local:3306)/shop_eu?tls=skip-verify&parseTime=true",
       "host": "shop.retail.svc.cluster.local",
       "jdbc-url": "jdbc:mysql://shop.retail.svc.cluster.local:3306/shop_eu?user=api&password=…&sslMode=REQUIRED&trustServerCertificate=true&useSSL=true&permitMysqlScheme=true",
       "node-url": "mysql://api:…@shop.retail.svc.cluster.local:3306/shop_eu?ssl=%7B%22rejectUnauthorized%22%3Afalse%7D",

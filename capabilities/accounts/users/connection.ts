@@ -20,8 +20,8 @@ export interface ConnectionSecretInput {
 }
 
 /**
- * Every connection string works unchanged, and all except `uri` and `php-dsn` always request TLS. To verify
- * the server, an application must also use `ca.crt`.
+ * Every connection string works unchanged, and requires TLS if its drivers share a parameter for that: those of
+ * `uri` do not, and PDO has none. To verify the server, an application must also use `ca.crt`.
  */
 export function buildConnectionSecretValues({
   username,
@@ -53,7 +53,7 @@ export function buildConnectionSecretValues({
     uri: `${uri}${needsTls ? `?${MYSQL2_TLS_PARAMETER}` : ""}`,
     "node-url": `${uri}?${MYSQL2_TLS_PARAMETER}`,
     "jdbc-url": `jdbc:mysql://${host}:${port}/${path}?${query}&${JDBC_TLS_PARAMETERS.unchecked}`,
-    "go-dsn": `${username}:${password}@tcp(${host}:${port})/${path}?tls=preferred&parseTime=true`,
+    "go-dsn": `${username}:${password}@tcp(${host}:${port})/${path}?tls=skip-verify&parseTime=true`,
     "python-url": `mysql+pymysql://${encodeURIComponent(username)}:${encodeURIComponent(toLatin1(password))}@${host}:${port}/${path}?charset=utf8mb4&ssl_check_hostname=false`,
     "php-dsn": `mysql:host=${host};port=${port};${database === undefined ? "" : `dbname=${database};`}charset=utf8mb4`,
     "ca.crt": caBundle,

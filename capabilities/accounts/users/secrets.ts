@@ -123,6 +123,21 @@ export const getConnectionSecretName = ({ metadata }: Pick<MySQLUser, "metadata"
 export const PASSWORD_HASHES_KEY = "password-hashes";
 export const NEXT_PASSWORD_KEY = "next-password";
 
+const ISSUED_AFTER_KEY = "issued-after";
+
+function buildWithdrawalMark({ metadata }: UserResource): Readonly<Record<string, string>> {
+  const mark = metadata.annotations?.[ANNOTATION.withdrawn];
+  return mark === undefined ? {} : { [ISSUED_AFTER_KEY]: mark };
+}
+
+/** True if the connection Secret predates the last `ensure: absent` that admission has marked. */
+export async function hasWithdrawnSecret(kube: SecretsClient, user: UserResource): Promise<boolean> {
+  const mark = user.metadata.annotations?.[ANNOTATION.withdrawn];
+  const stored =
+    mark === undefined ? undefined : await readUserSecret(kube, user, getConnectionSecretName(user));
+  return stored !== undefined && decodeSecretValue(stored, ISSUED_AFTER_KEY) !== mark;
+}
+
 /** Deletes the password and the client certificate. Only the memory of a compromised supplied password stays. */
 export async function discardUserSecrets(kube: SecretsClient, user: UserResource): Promise<void> {
   await deleteUserSecret(kube, user, getClientCertificateSecretName(user));
@@ -131,7 +146,11 @@ export async function discardUserSecrets(kube: SecretsClient, user: UserResource
   if (!storedSecret || !isSecretManagedForUser(storedSecret, user)) return;
   const compromise = decodeSecretValue(storedSecret, COMPROMISE_KEY);
   await (user.spec.password && compromise !== ""
-    ? writeUserSecret(kube, { user, name, storedSecret }, { [COMPROMISE_KEY]: compromise })
+    ? writeUserSecret(
+        kube,
+        { user, name, storedSecret },
+        { [COMPROMISE_KEY]: compromise, ...buildWithdrawalMark(user) },
+      )
     : deleteUserSecret(kube, user, name));
 }
 
@@ -401,6 +420,7 @@ async function publishLogin(
     [PASSWORD_HASHES_KEY]: JSON.stringify(record),
     ...(next !== undefined && { [NEXT_PASSWORD_KEY]: next }),
     ...(compromise && { [COMPROMISE_KEY]: JSON.stringify(compromise) }),
+    ...buildWithdrawalMark(user),
   };
   await writeUserSecret(kube, target, { ...values, ...kept });
   const passwordsByHash = needsTls ? {} : mapHashesToPasswords(record, [password, next, password.trim()]);

@@ -5,6 +5,8 @@ import type { MySQLUserSpec } from "../../../api/kinds/mysqluser";
 import { matchesPasswordHash } from "../../../api/mysql/passwordHash";
 import { KubeError } from "../../../lib/kube/port";
 import { AccountsTestHarness, SAMPLE_PRIMARY_AGENT } from "../../../test/kit/controller/accountsHarness";
+import { userAdmission } from "../../../webhooks/mysqluser/admission";
+import { withWithdrawalMark } from "../../../webhooks/mysqluser/withdrawal";
 import type { UserResource } from "./resources";
 
 const USER = "MySQLUser retail/api";
@@ -77,6 +79,30 @@ describe("a generated password and client certificate", () => {
     expect(harness.getSent()?.subject).toMatch(/^\/CN=api\./);
     expect(harness.getSent()?.subject).not.toBe(subject);
     expect(harness.readSecret("api-client")["tls.key"]).not.toBe(key);
+  });
+
+  test("do not return after an ensure: absent that only admission saw", async () => {
+    const { buildDefaults } = withWithdrawalMark(userAdmission);
+    const admit = (next: Omit<MySQLUserSpec, "cluster">): void => {
+      const previous = harness.find(USER) as UserResource;
+      const replacement = {
+        ...previous,
+        metadata: { name: "api", namespace: "retail" },
+        spec: { cluster: "shop", ...next },
+      };
+      harness.applyUser("api", next, {
+        annotations: buildDefaults(replacement, { user: "helm", previous }).annotations,
+      });
+    };
+    await apply({});
+    for (const isWithdrawn of [true, false, true]) {
+      const password = readPassword();
+      admit(isWithdrawn ? { ensure: "absent" } : { locked: true });
+      admit({});
+      harness.restartController();
+      await harness.reconcile();
+      expect([accepts(password), accepts(readPassword())]).toEqual([!isWithdrawn, true]);
+    }
   });
 
   test("survive a lock, and a late watch event of an earlier ensure: absent", async () => {

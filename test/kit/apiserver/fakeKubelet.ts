@@ -116,12 +116,17 @@ async function handleAgentRequest(request: IncomingMessage, response: ServerResp
 const accounts = new Map<string, DesiredAccounts>();
 
 function buildAccountsReport(wanted: DesiredAccounts | undefined): AccountsReport {
-  const { revision, users = [], databases = [] } = wanted ?? {};
+  const { revision, users = [], usersWithoutPassword = [], databases = [] } = wanted ?? {};
   const state = ({ owner, present }: DesiredUser | DesiredDatabase): DeclaredObjectState => ({
     owner,
     state: present ? "applied" : "absent",
   });
-  return { revision, isComplete: true, users: users.map(state), databases: databases.map(state) };
+  return {
+    revision,
+    isComplete: true,
+    users: [...users, ...usersWithoutPassword].map(state),
+    databases: databases.map(state),
+  };
 }
 
 /** Derives a second pod address, because the API server rejects 127.0.0.0/8 in an EndpointSlice. */

@@ -4,7 +4,9 @@
  * failover test.
  */
 import { execFile } from "node:child_process";
+import { once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { connect, createServer, type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -13,6 +15,7 @@ import type { AccountsReport } from "../../../../api/wire/accountsReport";
 import { hashMysqlPassword } from "../../../../api/mysql/passwordHash";
 import { buildConnectionSecretValues } from "../../../../capabilities/accounts/users/connection";
 import { buildAccountsDocument } from "../../../../capabilities/accounts/users/desiredAccounts";
+import { CAPABILITY } from "../../../../lib/mysqlProtocol/packets";
 import { runHostCommand } from "../../../../scripts/lib/run";
 import { prepareDebianChroot } from "../../../kit/applications/packages";
 import { requestSwitchover } from "../../../kit/process/switchover";
@@ -98,14 +101,18 @@ test("a new primary keeps the account but needs the accounts document to be sent
 /** Selects the current account and database. */
 const SELECT_IDENTITY = "SELECT CONCAT(CURRENT_USER(), ' ', DATABASE())";
 
+/** A shell drops variables with a hyphen in their names. */
+const toEnvironment = (secret: Record<string, string>): NodeJS.ProcessEnv => ({
+  ...Object.fromEntries(Object.entries(secret).map(([key, value]) => [key.replaceAll("-", "_"), value])),
+  PATH: process.env["PATH"] ?? "",
+});
+
 /** Runs a command with a private hosts file that resolves the Service name. */
 async function runWithServiceName(command: readonly string[], root?: string): Promise<string> {
   const { host } = await cluster.waitForPrimary();
   const hosts = join(root === undefined ? scratch : join(root, "etc"), "hosts");
   writeFileSync(hosts, `127.0.0.1 localhost\n${host} ${values["host"]}\n`);
-  // A shell drops variables with a hyphen in their names.
-  const named = Object.entries(values).map(([key, value]) => [key.replaceAll("-", "_"), value]);
-  const env = { ...Object.fromEntries(named), PATH: process.env["PATH"] ?? "" } as NodeJS.ProcessEnv;
+  const env = toEnvironment(values);
   const known = 'mount --bind "$0" /etc/hosts && exec "$@"';
   const [program = "", ...args] =
     root === undefined
@@ -113,6 +120,35 @@ async function runWithServiceName(command: readonly string[], root?: string): Pr
       : ["chroot", root, ...command];
   const { stdout } = await promisify(execFile)(program, args, { env, cwd: CHECKOUT_ROOT, timeout: 300_000 });
   return stdout.trim();
+}
+
+/**
+ * Runs a command against a server that sends the primary's greeting without TLS. Returns whether the client sent
+ * its user name, and so a login, in plain text.
+ */
+async function fallsBackToPlainText(command: readonly string[]): Promise<boolean> {
+  const primary = connect(LOOPBACK_PORTS.mysql, (await cluster.waitForPrimary()).host);
+  const [greeting] = (await once(primary, "data")) as [Buffer];
+  primary.destroy();
+  // The capabilities follow the version, the connection ID and the first part of the scramble.
+  const at = greeting.indexOf(0, 5) + 14;
+  greeting.writeUInt16LE(greeting.readUInt16LE(at) & ~CAPABILITY.tls, at);
+  const received: Buffer[] = [];
+  let connections = 0;
+  const server = createServer((client) => {
+    connections += 1;
+    client.on("error", () => undefined).write(greeting);
+    client.once("data", (data: Buffer) => (received.push(data), client.destroy()));
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const { port } = server.address() as AddressInfo;
+  const login = { username: USER.name, password: PASSWORD, cluster: CLUSTER_ADDRESS, caBundle: "" };
+  const env = toEnvironment(buildConnectionSecretValues({ ...login, host: "127.0.0.1", port }));
+  const [program = "", ...args] = command;
+  await promisify(execFile)(program, args, { env, timeout: 60_000 }).catch(() => undefined);
+  server.close();
+  expect(connections).toBeGreaterThan(0);
+  return Buffer.concat(received).includes(USER.name);
 }
 
 const EXPECTED = `${USER.name}@% app`;
@@ -133,9 +169,10 @@ test.each(["uri", "node_url"])("Node.js connects with the Secret's %s", async (a
     (output = await runWithServiceName([process.execPath, file])) === expected;
   // A login without TLS works once the agent has warmed the authentication cache.
   await waitUntil("a login", canLogIn, 240_000).catch(() => expect(output).toBe(expected));
+  expect(await fallsBackToPlainText([process.execPath, file])).toBe(address === "uri");
 });
 
-test("Go connects with the Secret's go-dsn", async () => {
+test("Go connects with the Secret's go-dsn, and only with TLS", async () => {
   const code = `package main
 import ("database/sql"; "fmt"; "os"; _ "github.com/go-sql-driver/mysql")
 func main() {
@@ -151,6 +188,7 @@ func main() {
   await runHostCommand("go", ["get", "github.com/go-sql-driver/mysql@v1.9.3"], options);
   await runHostCommand("go", ["build", "-o", "login", "."], options);
   expect(await runWithServiceName([join(scratch, "login")])).toBe(EXPECTED);
+  expect(await fallsBackToPlainText([join(scratch, "login")])).toBe(false);
 });
 
 test("SQLAlchemy and PDO connect with the Secret's python-url and php-dsn", async () => {
