@@ -36,14 +36,8 @@ import { trackSecretWrites, type SecretsClient } from "./managedSecrets";
 import { getPasswordOverlapMs } from "./policy";
 import type { SecretsAccess } from "./restrictions";
 import { buildProxyLogin, ProxyAccountPublisher, type UserWithSecrets } from "./proxyAccounts";
-import {
-  discardUserSecrets,
-  hasWithdrawnSecret,
-  getConnectionSecretName,
-  reconcileUserSecrets,
-  type PreparedUserLogin,
-  type UserSecretsResult,
-} from "./secrets";
+import { getConnectionSecretName, type PreparedUserLogin, type UserSecretsResult } from "./secrets";
+import { discardUserSecrets, hasWithdrawnSecret, reconcileUserSecrets } from "./reconcileSecrets";
 import type { ReplicatedLogin } from "./replicatedLogin";
 import { PasswordDistributor } from "./passwordDistributor";
 import { computeAccountRetryMs, classifyAccountApiFailure } from "./apiFailure";

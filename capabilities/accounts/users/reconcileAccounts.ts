@@ -3,23 +3,17 @@
  * to the leader's agent, and writes its report to their status. The reconcile is idempotent.
  */
 import type { AccountsReport, DeclaredObjectState } from "../../../api/wire/accountsReport";
-import { allowsNamespace, checkClusterNamespaceAccess } from "../../../api/kinds/allowedNamespaces";
-import { formatValidationProblem } from "../../../api/kinds/problem";
-import type { EventReason } from "../../../api/kinds/events";
+import { allowsNamespace } from "../../../api/kinds/allowedNamespaces";
 import { CLEANUP_FINALIZER } from "../../../api/kinds/labels";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { MYSQLDATABASE_KIND } from "../../../api/kinds/mysqldatabase";
-import { getAccountName, MYSQLUSER_KIND } from "../../../api/kinds/mysqluser";
-import { resourceNames } from "../../../api/kinds/names";
+import { MYSQLUSER_KIND } from "../../../api/kinds/mysqluser";
 import { toObjectRef } from "../../../lib/kube/objects";
-import { computeMergePatch } from "../../../lib/kube/patch";
-import { emitRecordEvent } from "../../core/records/store";
 import type { ReconcileResult } from "../../core/queue/queue";
 import { hasClusterAccountSettings, type ClusterAccountContext } from "./reconciler";
 import {
   syncAccountsWithAgent,
   sendAccountRemovals,
-  formatRetainPolicyHint,
   type AccountSyncResult,
   type AccountSyncRequest,
   type AccountSyncDependencies,
@@ -34,33 +28,16 @@ import {
   type AccountResourceValidators,
   type UserResource,
 } from "./resources";
+import { buildPendingOutcome } from "./outcome";
+import { clearResolvedDeletions, recordLocks, releaseResource, releaseWithoutMysql } from "./deletion";
 import {
-  buildOutcomeFromAgentState,
-  buildAccountResourceStatus,
-  buildApiFailureOutcome,
-  buildPendingOutcome,
-  describeBrokenObjects,
-  describeKeptDefiners,
-  type AccountReconcileOutcome,
-} from "./outcome";
-import { readCompromiseRequest } from "./compromise";
-import {
-  clearResolvedDeletions,
-  ignoreStaleWrite,
-  recordLocks,
-  releaseResource,
-  releaseWithoutMysql,
-} from "./deletion";
-import {
-  buildRestrictedOutcome,
   chooseSecretsAccess,
   restrictResource,
   type SecretsAccess,
   type UserRejection,
 } from "./restrictions";
 import type { UserWithSecrets } from "./proxyAccounts";
-import { findSecretProblem, type UserSecretsResult } from "./secrets";
-import type { AccountApiFailure } from "./apiFailure";
+import type { UserSecretsResult } from "./secrets";
 import { ACCOUNT_FAILURE_REQUEUE_MS, AccountBatchRunner } from "./batchRunner";
 import { recordPendingAccountDrops } from "./pendingDrops";
 import { planAccountHandover } from "./handover";
@@ -71,8 +48,22 @@ import {
 } from "./replicatedAccounts";
 import type { ReplicatedLogin } from "./replicatedLogin";
 import { buildReplicatedOutcome } from "./replicatedOutcome";
+import {
+  isKeptAfterDeletion,
+  isDeletionComplete,
+  buildUnrecordedDefinerOutcome,
+  decideVisibleOutcome,
+  decideOutcome,
+  reportFailure,
+  isUpToDate,
+  applyResult,
+  finishDeletion,
+  updateStatus,
+  type ResultDependencies,
+} from "./results";
 
-export interface AccountReconcileDependencies extends AccountSyncDependencies, ReplicatedAccountDependencies {
+export interface AccountReconcileDependencies
+  extends AccountSyncDependencies, ReplicatedAccountDependencies, ResultDependencies {
   readonly agents: AccountSyncDependencies["agents"] & ReplicatedAccountDependencies["agents"];
   readonly validators: AccountResourceValidators;
   prepareSecrets(
@@ -85,13 +76,8 @@ export interface AccountReconcileDependencies extends AccountSyncDependencies, R
   withdraw(user: UserResource): void;
   /** Gives the logins to every member and proxy, before the accounts are created. */
   distributeLogins(access: ClusterAccountContext, accounts: readonly UserWithSecrets[]): Promise<void>;
-  /** Records that MySQL has these hashes, which lets a rotation continue. */
-  onHashesApplied(user: UserResource, hashes: readonly string[]): void;
   /** Receives the primary's report. */
   onReport(report: AccountsReport): void;
-  onStored(object: AccountResource, supersededVersion: string | undefined): void;
-  /** Returns true the first time that a drift correction is seen. */
-  isNewCorrection(object: AccountResource, at: string): boolean;
 }
 
 export interface ClusterAccountsSnapshot {
@@ -259,51 +245,6 @@ async function applyResources(
   return decideRequeue(syncResult, secretsResults) ?? failed;
 }
 
-const isKeptAfterDeletion = (
-  { metadata }: AccountResource,
-  state: DeclaredObjectState | undefined,
-): boolean =>
-  metadata.deletionTimestamp !== undefined &&
-  state?.state === "absent" &&
-  (state.keptDefiners ?? []).length > 0;
-
-/** A rejected grant does not delay a lock. */
-function isDeletionComplete(object: AccountResource, state: DeclaredObjectState | undefined): boolean {
-  if (object.metadata.deletionTimestamp === undefined || !state) return false;
-  return isLockedOnDeletion(object) ? state.state !== "blocked" : state.state === "absent";
-}
-
-function buildUnrecordedDefinerOutcome(
-  object: AccountResource,
-  state: DeclaredObjectState | undefined,
-): AccountReconcileOutcome {
-  const message = `${describeKeptDefiners(object, state?.keptDefiners ?? [])} The deletion waits for that, because Secret ${resourceNames.systemSecret(object.spec.cluster)} is not managed by Porpoise.${formatRetainPolicyHint(object)}`;
-  return { ...buildPendingOutcome(object, "DefinerKept", message), isStuck: true, findings: state };
-}
-
-/** Combines the outcome in MySQL with a rejection. Returns undefined if the status should stay unchanged. */
-function decideVisibleOutcome(
-  object: AccountResource,
-  applied: AccountReconcileOutcome | undefined,
-  {
-    cluster,
-    rejection,
-  }: { readonly cluster: MySQLCluster | undefined; readonly rejection: UserRejection | undefined },
-): AccountReconcileOutcome | undefined {
-  // An unlisted namespace learns nothing about the cluster.
-  const denial = checkClusterNamespaceAccess(object, cluster);
-  if (denial)
-    return buildPendingOutcome(
-      object,
-      "NotAdmitted",
-      `${formatValidationProblem(denial)}${formatRetainPolicyHint(object)}`,
-    );
-  if (!rejection || !isUserResource(object)) return applied;
-  const { metadata, status } = object;
-  const isReported = status?.phase === "Failed" && status.observedGeneration === metadata.generation;
-  return !applied && isReported ? undefined : buildRestrictedOutcome(rejection, object, applied);
-}
-
 /** Drops accounts without waiting for the Secrets of other users. */
 async function removeFirst(
   dependencies: AccountReconcileDependencies,
@@ -353,31 +294,6 @@ async function prepareAll(
 const wasDroppedAtSource = ({ status }: UserResource, { inspected, waitsFor }: ReplicatedResource): boolean =>
   status?.counterpart !== undefined && waitsFor === undefined && inspected === undefined;
 
-/** Returns undefined if the status should stay unchanged. */
-function decideOutcome(
-  syncResult: AccountSyncResult,
-  object: AccountResource,
-  found: Pick<ResourceResult, "login" | "state">,
-): AccountReconcileOutcome | undefined {
-  const failure = found.login?.failure;
-  if (failure && !isIgnorable(failure, object)) return buildApiFailureOutcome(object, failure);
-  if ("report" in syncResult) return readOutcomeFromReport(syncResult.report, object, found);
-  // A failover does not affect existing accounts, so only resources with pending changes report the wait.
-  return isUpToDate(object) ? undefined : syncResult.buildPendingOutcome(object);
-}
-
-const isIgnorable = (failure: AccountApiFailure, object: AccountResource): boolean =>
-  failure.isTransient === true && isUpToDate(object);
-
-async function reportFailure(
-  dependencies: AccountReconcileDependencies,
-  object: AccountResource,
-  { failure, now }: { readonly failure: AccountApiFailure; readonly now: Date },
-): Promise<void> {
-  if (!isIgnorable(failure, object))
-    await updateStatus(dependencies, object, { outcome: buildApiFailureOutcome(object, failure), now });
-}
-
 function decideRequeue(
   syncResult: AccountSyncResult,
   prepared: ReadonlyMap<string, UserSecretsResult>,
@@ -396,11 +312,6 @@ function decideRequeue(
 const isWaiting = ({ state, waitingGrants = [] }: DeclaredObjectState): boolean =>
   state === "blocked" || waitingGrants.length > 0;
 
-const isUpToDate = ({ metadata, status }: AccountResource): boolean =>
-  status?.phase === "Ready" &&
-  status.observedGeneration === metadata.generation &&
-  metadata.deletionTimestamp === undefined;
-
 /** Must run before anything is created. A resource admitted while the webhooks were down has no finalizer. */
 async function ensureFinalizer(
   dependencies: AccountReconcileDependencies,
@@ -414,125 +325,9 @@ async function ensureFinalizer(
   return stored;
 }
 
-/** Returns undefined while the agent is still working on the resource. */
-function readOutcomeFromReport(
-  { waitsFor }: AccountsReport,
-  object: AccountResource,
-  { login, state }: Pick<ResourceResult, "login" | "state">,
-): AccountReconcileOutcome | undefined {
-  const observed = state && {
-    ...buildOutcomeFromAgentState(object, state),
-    compromisedAt: findHandledCompromise(object, { login, state }),
-  };
-  const problem = shouldExistInMysql(object) ? findSecretProblem(login) : undefined;
-  if (problem) {
-    const { hosts, findings, compromisedAt } = observed ?? {};
-    return {
-      ...buildPendingOutcome(object, problem.reason, problem.message),
-      hosts,
-      findings,
-      compromisedAt,
-    };
-  }
-  if (observed) return observed;
-  if (waitsFor === undefined) return undefined;
-  const message = `The primary cannot apply this change yet: ${waitsFor}.${formatRetainPolicyHint(object)}`;
-  return buildPendingOutcome(object, "ClusterUnavailable", message);
-}
-
-function findHandledCompromise(
-  { metadata }: AccountResource,
-  { login, state }: Pick<ResourceResult, "login" | "state">,
-): string | undefined {
-  const requests =
-    login && "record" in login && hasPasswords(state) ? (login.compromise?.requests ?? []) : [];
-  const request = readCompromiseRequest(metadata);
-  return requests.find((one) => one === request);
-}
-
 /** Indexes the report by resource key. A linear search would take seconds for thousands of resources. */
 const indexStates = ({ users, databases }: AccountsReport): ReadonlyMap<string, DeclaredObjectState> =>
   new Map([
     ...users.map((state) => [`${MYSQLUSER_KIND} ${state.owner}`, state] as const),
     ...databases.map((state) => [`${MYSQLDATABASE_KIND} ${state.owner}`, state] as const),
   ]);
-
-interface ResourceResult {
-  readonly outcome: AccountReconcileOutcome;
-  readonly now: Date;
-  readonly login?: UserSecretsResult | undefined;
-  readonly state?: DeclaredObjectState | undefined;
-}
-
-async function applyResult(
-  dependencies: AccountReconcileDependencies,
-  object: AccountResource,
-  result: ResourceResult,
-): Promise<void> {
-  const { state, login } = result;
-  if (isUserResource(object) && hasPasswords(state) && login && "record" in login)
-    dependencies.onHashesApplied(object, login.record.hashes);
-  const { corrected } = state ?? {};
-  if (corrected && dependencies.isNewCorrection(object, corrected.at)) {
-    const message = `Reverted a manual change in MySQL to match the spec: ${corrected.what}.`;
-    await emitEvent(dependencies, object, "Reverted", message);
-  }
-  await updateStatus(dependencies, object, result);
-}
-
-const hasPasswords = (state: DeclaredObjectState | undefined): boolean =>
-  state?.state === "applied" || state?.hasPasswords === true;
-
-/** `state` is undefined if the resource's namespace may not learn it. */
-async function finishDeletion(
-  dependencies: AccountReconcileDependencies,
-  object: AccountResource,
-  state: DeclaredObjectState | undefined,
-): Promise<void> {
-  await releaseResource(dependencies, object);
-  if (!state) return;
-  const subject = `${isUserResource(object) ? "Account" : "Database"} ${object.status?.name ?? object.metadata.name}`;
-  const { why = "", keptDefiners = [] } = state;
-  if (isUserResource(object) && isLockedOnDeletion(object)) {
-    const message = `Locked account ${getAccountName(object)}. Create this MySQLUser again to unlock it.`;
-    if (state.hosts?.length) await emitEvent(dependencies, object, "Locked", message);
-  } else if (keptDefiners.length > 0)
-    await emitEvent(dependencies, object, "DefinerKept", describeKeptDefiners(object, keptDefiners));
-  else
-    await emitEvent(dependencies, object, "Dropped", `${subject} no longer exists in MySQL. ${why}`.trim());
-}
-
-const emitEvent = (
-  { kube, log }: AccountReconcileDependencies,
-  object: AccountResource,
-  reason: EventReason,
-  message: string,
-): Promise<void> => emitRecordEvent({ kube, now: new Date(), ...(log && { log }) }, object, reason, message);
-
-async function updateStatus(
-  dependencies: AccountReconcileDependencies,
-  object: AccountResource,
-  { outcome, now, login }: ResourceResult,
-): Promise<void> {
-  const status = buildAccountResourceStatus(object, outcome, { now, ...(login && { secretsResult: login }) });
-  const patch = computeMergePatch(object.status, status);
-  if (!patch) return;
-  const { resourceVersion } = object.metadata;
-  const stored = await dependencies.kube
-    .patchStatus(toObjectRef(object), patch, resourceVersion)
-    .catch(ignoreStaleWrite);
-  if (!stored) return;
-  dependencies.onStored(stored as AccountResource, resourceVersion);
-  if (!isUserResource(object)) return;
-  for (const [field, reason, describe] of FINDING_EVENTS) {
-    const items = outcome.findings?.[field] ?? [];
-    if (items.some((one) => object.status?.[field]?.includes(one) !== true))
-      await emitEvent(dependencies, object, reason, describe(object, items));
-  }
-}
-
-/** The status remembers which objects an event has named. */
-const FINDING_EVENTS = [
-  ["keptDefiners", "DefinerKept", describeKeptDefiners],
-  ["brokenObjects", "ObjectsBroken", describeBrokenObjects],
-] as const;
