@@ -54,7 +54,8 @@ export async function withdrawCompromisedLogins(
       await withdrawPasswords(context, before, isGenerated),
       isApplied,
     );
-    isCompromisePending ||= context.members.writer !== undefined && findUnconfirmedRequest(secret) !== undefined;
+    isCompromisePending ||=
+      context.members.writer !== undefined && findUnconfirmedRequest(secret) !== undefined;
     if (isGenerated) secrets.set(name, secret);
     const { password, record, compromise } = readRecords(secret);
     if (isGenerated || !record || !compromise) continue;

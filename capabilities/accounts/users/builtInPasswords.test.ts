@@ -123,3 +123,13 @@ test("reports a recreated system Secret once, from a reconcile that can write", 
     },
   ]);
 });
+
+test("gives no overlap to a password that a replica cluster's source has replaced as compromised", async () => {
+  const passwords = { rotate: "30d" };
+  await run(passwords);
+  hours = 1;
+  const compromise = JSON.stringify({ requests: ["now"], at: "2026-11-21T12:30:00Z", hashes: [] });
+  kube.update(kube.find(APP)!, { data: { password: btoa("copied"), compromise: btoa(compromise) } });
+  const logins = await run(passwords);
+  expect([accepts(logins, "first"), accepts(logins, "copied")]).toEqual([false, true]);
+});

@@ -246,3 +246,36 @@ describe("tenants", () => {
     expect(harness.readSecret("west/api-mysql")).toBe("");
   });
 });
+
+describe("a withdrawn password at two sites", () => {
+  let leaked: string;
+  const reportCompromise = async (site: AccountSite): Promise<void> => {
+    const annotations = { "porpoise.dev/compromised": "2026-11-21T12:30:00Z" };
+    harness.kube.update(harness.find(`MySQLUser ${site}/api`)!, { metadata: { annotations } });
+    await settle();
+  };
+
+  beforeEach(async () => {
+    createSites(false);
+    await applyAtBothSites();
+    leaked = harness.readSecret("west/api-mysql");
+    harness.advanceHours(1);
+  });
+
+  test("does not return with a promotion if only the source has dropped the account", async () => {
+    harness.apply("MySQLUser east/api", { ensure: "absent" });
+    await settle();
+    await promote("west", ["west"]);
+    expect([isAccepted(leaked), isAccepted(harness.readSecret("west/api-mysql"))]).toEqual([false, true]);
+  });
+
+  test("is replaced by the source alone, and not again by a promotion", async () => {
+    await reportCompromise("west");
+    expect(harness.describeStatus("MySQLUser west/api")).toContain("Report it in east/shop too.");
+    await reportCompromise("east");
+    const password = harness.readSecret("east/api-mysql");
+    await promote("west");
+    expect(harness.readSecret("west/api-mysql")).toBe(password);
+    expect([isAccepted(leaked), isAccepted(password)]).toEqual([false, true]);
+  });
+});
