@@ -80,6 +80,8 @@ export const ANNOTATION = {
   compromiseHandled: "porpoise.dev/compromise-handled",
   /** On a MySQLUser, written by admission: identifies its last change to `ensure: absent`. */
   withdrawn: "porpoise.dev/withdrawn",
+  /** On a MySQLUser of the chart porpoise-cluster, which looks up its removed users. */
+  chart: "porpoise.dev/chart",
   /** Like `rotate`, but for the certificates that the CA signs. */
   rotateCertificates: "porpoise.dev/rotate-certificates",
   /** On a MySQLBackupSchedule: each new value requests one restore test. */
