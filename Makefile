@@ -175,6 +175,9 @@ test-backup-faults: $(DEPS) ## Inject faults during backups, restores and archiv
 test-round-trip: $(DEPS) ## Send generated schemas through every path that copies rows, and compare the results ## CASES=20 SEED=1 MYSQL=9.7 ONLY=path,path GROUP=10 (cases per set of server options)
 	@$(TSX) test/roundTrip/main.ts
 
+test-accounts: $(DEPS) ## Apply generated histories of accounts, and try logins and statements on every member ## HISTORIES=25 SEED=1 MYSQL=9.7 LANES=2 WITHOUT=restore,lag WITHDRAWAL_SECONDS=5
+	@$(TSX) test/accountHistories/main.ts
+
 test-proxy-faults: $(DEPS) ## Inject member and proxy faults, with eight client drivers per proxy ## N=50 PROXY=haproxy,router (or proxysql) SEED= FROM= FAULT= TOPOLOGY=
 	@N=$(N) SEED=$(SEED) FROM=$(FROM) FAULT=$(FAULT) PROXY=$(PROXY) TOPOLOGY=$(TOPOLOGY) $(TSX) test/faults/proxy/main.ts
 

@@ -26,7 +26,7 @@ export default defineConfig({
           name: "unit",
           include: [
             "{agent,api,capabilities,cli,lib,quickstart,sandbox,scripts,utils,webhooks,workloads}/**/*.test.ts",
-            "test/{bench,kit,models,roundTrip,runner,sim,unit}/**/*.test.ts",
+            "test/{accountHistories,bench,kit,models,roundTrip,runner,sim,unit}/**/*.test.ts",
             "test/faults/!(checker)/*.test.ts",
             "test/{drills,endurance}/*.test.ts",
           ],

@@ -135,6 +135,10 @@ export const listLongTestSteps = (): readonly TestStep[] => [
   defineMakeStep("test-statements", 90),
   defineMakeStep("test-round-trip CASES=100", 120),
   defineMakeStep("test-round-trip CASES=20 SEED=101 MYSQL=8.4", 40),
+  defineMakeStep("test-accounts HISTORIES=200", 90),
+  ...["8.4", "8.0"].map((series) =>
+    defineMakeStep(`test-accounts HISTORIES=30 SEED=211 MYSQL=${series}`, 30),
+  ),
   defineMakeStep("test-sweep SEED=1", 240),
   defineMakeStep("test-arm64", 60),
   defineProjectStep("e2e"),

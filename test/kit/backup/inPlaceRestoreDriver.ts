@@ -2,7 +2,7 @@
  * Acts as the controller in an in-place restore: stops the cluster and restarts it on the data staged on one
  * member.
  */
-import { expect } from "vitest";
+import { deepStrictEqual } from "node:assert";
 import type { InPlaceRestoreRequest } from "../../../api/wire/restore";
 import type { LoopbackCluster, LoopbackInstance } from "../process/cluster";
 import { waitUntil } from "../waits";
@@ -33,7 +33,7 @@ export class InPlaceRestoreDriver {
       return all.every(({ closed, role }) => closed === true && role !== "primary");
     });
     const ordered = await this.sendRequest({ step: "swap", take, clusterId });
-    expect(ordered).toEqual({ status: 200, response: { done: false, keepsAccounts: true } });
+    deepStrictEqual(ordered, { status: 200, response: { done: false, keepsAccounts: true } });
     return clusterId;
   }
 
@@ -62,7 +62,7 @@ export class InPlaceRestoreDriver {
       pendingClusterId: undefined,
     });
     await cluster.waitForVoters(
-      cluster.instances.map(({ name }) => name),
+      cluster.instances.filter(({ role }) => role !== "learner").map(({ name }) => name),
       400_000,
     );
   }

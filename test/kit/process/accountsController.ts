@@ -12,7 +12,9 @@ import { getLeadershipKey } from "../../../capabilities/core/cluster/members/lea
 import type { AccountResource } from "../../../capabilities/accounts/users/resources";
 import { AccountController } from "../../../capabilities/accounts/users/accountController";
 import type { ControllerLogger } from "../../../lib/kube/log";
-import type { Secret } from "../../../lib/kube/objects";
+import type { KubeObject, Secret } from "../../../lib/kube/objects";
+import { validateDatabase } from "../../../webhooks/mysqldatabase/admission";
+import { validateUser } from "../../../webhooks/mysqluser/admission";
 import { FakeKube, buildSampleCluster, SAMPLE_CONTROLLER_SETTINGS } from "../controller/fakes";
 import { waitFor } from "../waits";
 import type { LoopbackCluster } from "./cluster";
@@ -33,6 +35,8 @@ export class LoopbackAccountsController {
   private readonly controller: AccountController;
   private readonly timers: readonly NodeJS.Timeout[];
   private uidCounter = 0;
+  /** The objects that the controller has last been told about, by UID. */
+  private watched = new Map<string | undefined, KubeObject>();
 
   constructor(
     private readonly cluster: LoopbackCluster,
@@ -46,7 +50,7 @@ export class LoopbackAccountsController {
       agents: createLoopbackAgentClient(cluster),
       settings: SAMPLE_CONTROLLER_SETTINGS,
       log: createRecordingLog(this.logLines),
-      validators: { user: () => [], database: () => [] },
+      validators: { user: validateUser, database: validateDatabase },
       now: () => this.now(),
       readCluster: (namespace, name) =>
         this.kube.get<MySQLCluster & AccountResource>({
@@ -56,10 +60,7 @@ export class LoopbackAccountsController {
           name,
         }),
     });
-    const watch = (): void => {
-      for (const kind of ["MySQLUser", "MySQLDatabase", "Secret"])
-        this.kube.all(kind).forEach((one) => this.controller.onChanged(one));
-    };
+    const watch = (): void => this.deliverWatchEvents();
     const follow = (): void => void this.findLeader().catch(() => undefined);
     const sweep = (): void => void this.controller.sweep();
     this.timers = [
@@ -73,6 +74,16 @@ export class LoopbackAccountsController {
     return new Date(Date.now() + this.clockSkewMs);
   }
 
+  private deliverWatchEvents(): void {
+    this.kube.collectGarbage();
+    const objects = ["MySQLUser", "MySQLDatabase", "Secret"].flatMap((kind) => this.kube.all(kind));
+    const before = this.watched;
+    this.watched = new Map(objects.map((object) => [object.metadata.uid, object]));
+    for (const [uid, object] of before) if (!this.watched.has(uid)) this.controller.onDeleted(object);
+    for (const [uid, object] of this.watched)
+      if (before.get(uid) !== object) this.controller.onChanged(object);
+  }
+
   /** Tells the controller which member is the primary, as the cluster's reconcile would. */
   private async findLeader(): Promise<void> {
     const all = await Promise.all(this.cluster.instances.map((each) => each.status().catch(() => undefined)));
@@ -81,16 +92,16 @@ export class LoopbackAccountsController {
     const endpoint = { caBundle: this.cluster.authority.certificate, host, port: LOOPBACK_PORTS.mysql };
     if (!primary) return this.controller.clusterRegistry.update(`${NAMESPACE}/shop`, endpoint);
     const { name } = primary;
-    const address = { ip: "", host: buildInstanceHostname("shop", name, NAMESPACE) };
+    const members = this.cluster.instances.filter(({ role }) => role !== "witness").map(toAgentAddress);
     const { clusterId } = this.cluster.intent;
     const leader = {
       name,
       leadership: getLeadershipKey(primary),
-      address,
+      address: toAgentAddress(primary),
       credentials: NO_CREDENTIALS,
       clusterId,
     };
-    this.controller.clusterRegistry.update(`${NAMESPACE}/shop`, { ...endpoint, leader });
+    this.controller.clusterRegistry.update(`${NAMESPACE}/shop`, { ...endpoint, leader, members });
   }
 
   changeCluster(spec: MySQLClusterSpec): void {
@@ -128,8 +139,8 @@ export class LoopbackAccountsController {
     if (stored) this.kube.put({ ...stored, metadata: { ...stored.metadata, deletionTimestamp } });
   }
 
-  find(kind: AccountResource["kind"], name: string): AccountResource | undefined {
-    return this.kube.find<AccountResource>(`${kind} ${NAMESPACE}/${name}`);
+  find(kind: AccountResource["kind"], name: string, namespace = NAMESPACE): AccountResource | undefined {
+    return this.kube.find<AccountResource>(`${kind} ${namespace}/${name}`);
   }
 
   /** Waits until the resource is Ready at its current generation. */
@@ -144,22 +155,27 @@ export class LoopbackAccountsController {
   }
 
   /** Returns a Secret's decoded values, or undefined if it does not exist. */
-  readSecret(name: string): Readonly<Record<string, string>> | undefined {
-    const data = this.kube.find<Secret>(`Secret ${NAMESPACE}/${name}`)?.data;
+  readSecret(name: string, namespace = NAMESPACE): Readonly<Record<string, string>> | undefined {
+    const data = this.kube.find<Secret>(`Secret ${namespace}/${name}`)?.data;
     const decode = ([key, value]: [string, string]) => [key, Buffer.from(value, "base64").toString()];
     return data && (Object.fromEntries(Object.entries(data).map(decode)) as Record<string, string>);
   }
 
   /** Simulates `kubectl edit secret`. */
-  editSecret(name: string, values: Readonly<Record<string, string>>): void {
-    const stored = this.kube.find<Secret>(`Secret ${NAMESPACE}/${name}`);
+  editSecret(name: string, values: Readonly<Record<string, string>>, namespace = NAMESPACE): void {
+    const stored = this.kube.find<Secret>(`Secret ${namespace}/${name}`);
     if (stored) this.kube.put({ ...stored, data: { ...stored.data, ...encodeSecretData(values) } });
   }
 
   /** `user` adds the label that allows that MySQLUser to use the Secret. */
-  putSecret(name: string, values: Readonly<Record<string, string>>, user?: string): void {
+  putSecret(
+    name: string,
+    values: Readonly<Record<string, string>>,
+    user?: string,
+    namespace = NAMESPACE,
+  ): void {
     const labels = user === undefined ? {} : { [LABEL.user]: user };
-    const metadata = { name, namespace: NAMESPACE, labels };
+    const metadata = { name, namespace, labels };
     this.kube.put({ apiVersion: "v1", kind: "Secret", metadata, data: encodeSecretData(values) } as Secret);
   }
 
@@ -168,6 +184,11 @@ export class LoopbackAccountsController {
     await this.controller.stop();
   }
 }
+
+const toAgentAddress = ({ name }: { readonly name: string }) => ({
+  ip: "",
+  host: buildInstanceHostname("shop", name, NAMESPACE),
+});
 
 function createRecordingLog(lines: string[]): ControllerLogger {
   const note = (...what: unknown[]): void => void lines.push(JSON.stringify(what));

@@ -1,0 +1,116 @@
+/** What clients should be able to do in a state, and which of their sessions should outlast a change. */
+import { applyRights, coversDatabase, isPattern, parseRight, toRight, type Right } from "./privileges";
+import { findByName, foldName, type Account, type State, type User } from "./state";
+import { HOSTS, REQUIREMENTS, TABLES, type Requirement, type Scope, type StoredObject } from "./steps";
+
+export interface Login {
+  readonly address: string;
+  /** The strictest requirement that the connection meets. */
+  readonly transport: Requirement;
+  readonly password: number;
+}
+
+/** Returns the account as which the client is logged in, or undefined if it is refused. */
+export function logIn(user: User, { address, transport, password }: Login): Account | undefined {
+  const host = Object.keys(HOSTS).find(
+    (one) => HOSTS[one]?.includes(address) && user.accounts.some((account) => account.host === one),
+  );
+  const account = user.accounts.find((one) => one.host === host);
+  const isAccepted = user.passwords.includes(password) && !isStricter(user.require, transport);
+  return isAccepted && !user.isLocked && !account?.isClosed ? account : undefined;
+}
+
+export const isStricter = (a: Requirement, b: Requirement): boolean =>
+  REQUIREMENTS.indexOf(a) > REQUIREMENTS.indexOf(b);
+
+/** The databases and tables on which privileges are compared, whether or not they exist. */
+export function listTargets({ server, databases, lookalike }: State): Scope[] {
+  const own = [...databases.map(({ name }) => name), lookalike].flatMap((database) =>
+    ["*", ...TABLES].map((table) => ({
+      database: foldName(server, database),
+      table: foldName(server, table),
+    })),
+  );
+  return [...own, { database: "app", table: "*" }, { database: "mysql", table: "user" }];
+}
+
+/** Returns the account and, transitively, its roles. */
+const withRoles = (state: State, account: Account): Account[] => [
+  account,
+  ...account.roles.flatMap((role) =>
+    findByName(state.users, role)
+      .accounts.filter(({ host }) => host === "%")
+      .flatMap((one) => withRoles(state, one)),
+  ),
+];
+
+export interface Permissions {
+  readonly required: ReadonlySet<Right>;
+  /** Includes `required`. */
+  readonly possible: ReadonlySet<Right>;
+}
+
+export function getPermissions(state: State, user: User, account: Account): Permissions {
+  const [targets, { levels }] = [listTargets(state), state.server];
+  const holders = withRoles(state, account);
+  const rights = holders.flatMap((one) => one.rights);
+  const required = targets.flatMap((target) => {
+    const onDatabase = (right: Right): boolean => {
+      const { database, table } = parseRight(right);
+      return database !== "*" && table === "*" && coversDatabase(database, target.database);
+    };
+    // MySQL does not combine a pattern with an exact name across an account and its roles.
+    const all = holders.flatMap((one) => [...one.rights, ...one.optionalRights]).filter(onDatabase);
+    const forms = new Set(all.map((right) => isPattern(parseRight(right).database)));
+    const isMixed = holders.length > 1 && forms.size > 1;
+    return [
+      ...applyRights(isMixed ? rights.filter((right) => !onDatabase(right)) : rights, [target], levels),
+    ];
+  });
+  // MySQL shares database grants between the accounts of one user name.
+  const sharing = user.accounts.flatMap((one) => withRoles(state, one));
+  const possible = sharing.flatMap((one) => [...one.rights, ...one.optionalRights]);
+  return { required: new Set(required), possible: applyRights(possible, targets, levels) };
+}
+
+/** Returns what the definer needs for the object to run. */
+export function getNeededRight({ type, database }: StoredObject): Right {
+  const privilege = { view: "SELECT", procedure: "EXECUTE", trigger: "TRIGGER", event: "EVENT" }[type];
+  return toRight(privilege, { database, table: type === "view" || type === "trigger" ? "t" : "*" });
+}
+
+/** Returns whether a change must end the sessions of the account with this host. */
+export function endsSessions(before: State, after: State, name: string, host: string): boolean {
+  const [was, is] = [findByName(before.users, name), findByName(after.users, name)];
+  const [old, account] = [was, is].map(({ accounts }) => accounts.find((one) => one.host === host));
+  if (!old) return false;
+  if (!account || account.isClosed || is.isLocked) return true;
+  if (isStricter(is.require, was.require) || is.compromises > was.compromises) return true;
+  const { possible } = getPermissions(after, is, account);
+  return [...getPermissions(before, was, old).required].some((right) => !possible.has(right));
+}
+
+/** Returns whether a change takes anything from the user or its roles. If not, every session must survive. */
+export function withdrawsAnything(before: State, after: State, name: string): boolean {
+  const listHeld = (state: State): string[] =>
+    findByName(state.users, name).accounts.flatMap((account) =>
+      withRoles(state, account)
+        .flatMap((one) => ["USAGE", ...one.rights, ...one.optionalRights, ...one.roles])
+        .map((right) => `${account.host}: ${right}`),
+    );
+  const [was, is] = [findByName(before.users, name), findByName(after.users, name)];
+  const remaining = listHeld(after);
+  return (
+    listHeld(before).some((one) => !remaining.includes(one)) ||
+    was.accounts.some(
+      ({ host }) => was.spec?.hosts.includes(host) && is.spec?.hosts.includes(host) === false,
+    ) ||
+    was.accounts.some(({ host, isClosed }) => !isClosed && endsSessions(before, after, name, host))
+  );
+}
+
+/** Returns a text that changes whenever MySQL's view of the user or its roles does. */
+export function describeAccounts(state: State, name: string): string {
+  const { accounts, passwords, isLocked, require } = findByName(state.users, name);
+  return JSON.stringify([accounts.map((account) => withRoles(state, account)), passwords, isLocked, require]);
+}

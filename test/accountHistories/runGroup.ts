@@ -1,0 +1,99 @@
+/** Runs a group of histories on one cluster. They proceed independently between the events that hit them all. */
+import { getErrorMessage } from "../../utils/errorMessage";
+import { TESTED_MYSQL_SERIES } from "../kit/process/mysqlPackage";
+import { readPrivilegeLevels } from "./client";
+import { Dice } from "./dice";
+import { History, type HistoryOptions } from "./history";
+import type { ClusterEvent } from "./model/steps";
+import { SharedCluster } from "./sharedCluster";
+
+/** Seeds 1 to 25 form the first group, and so on. A history is therefore the same when it runs alone. */
+const GROUP_SIZE = 25;
+const STEPS_BETWEEN_EVENTS = 2;
+
+export const getGroupNumber = (seed: number): number => Math.floor((seed - 1) / GROUP_SIZE);
+
+function planEvents(group: number, without: readonly string[]): ClusterEvent[] {
+  const dice = new Dice(-1 - group);
+  const episodes = dice.shuffle<readonly ClusterEvent[]>([
+    ["failover"],
+    ["switchover"],
+    ["delay", "catchUp"],
+    ["lag", "catchUp"],
+    ["endOverlap"],
+  ]);
+  episodes.splice(dice.pick([3, 4, 5]), 0, ["restore"]);
+  if (!without.includes("restore")) episodes.splice(dice.pick([0, 1, 2]), 0, ["backup"]);
+  return episodes.filter((events) => !events.some((event) => without.includes(event))).flat();
+}
+
+export interface GroupOptions extends HistoryOptions {
+  /** The third octet of the members' addresses. */
+  readonly subnet: number;
+  readonly log: (line: string) => void;
+}
+
+/** The seeds must belong to one group. Returns a report of each history that failed. */
+export async function runGroup(seeds: readonly number[], options: GroupOptions): Promise<string[]> {
+  const group = getGroupNumber(seeds[0] ?? 1);
+  const foldsCase = group % 2 === 1;
+  const startMs = performance.now();
+  const histories: History[] = [];
+  const reports = new Map<number, string>();
+  const runAll = async (what: string, work: (history: History) => Promise<void>): Promise<void> => {
+    await Promise.all(histories.map((history) => history.attempt(work)));
+    for (const history of histories.filter(
+      ({ seed, failure }) => failure !== undefined && !reports.has(seed),
+    )) {
+      reports.set(history.seed, formatFailure(history, foldsCase, options));
+      options.log(reports.get(history.seed)!);
+    }
+    options.log(
+      `Seeds ${seeds[0]} to ${seeds.at(-1)}, ${Math.round((performance.now() - startMs) / 1000)} s: ${what}`,
+    );
+  };
+  const runSteps = () => runAll("steps", (history) => history.runSteps(STEPS_BETWEEN_EVENTS));
+  const shared = await SharedCluster.start(options.subnet, foldsCase);
+  try {
+    await shared.waitUntilReady();
+    const server = { levels: await readPrivilegeLevels(shared.primary), foldsCase };
+    histories.push(...seeds.map((seed) => new History(seed, shared, server, options)));
+    await runAll("set up", (history) => history.setUp());
+    for (const event of planEvents(group, options.without)) {
+      if (reports.size === seeds.length) break;
+      await runSteps();
+      // The primary changes while this step is on its way.
+      if (event === "failover" || event === "switchover")
+        await runAll(
+          "a step in flight",
+          async (history) => void (await history.takeGeneratedStep({ onlyUsers: true })),
+        );
+      await shared.perform(event);
+      await runAll(event, (history) => history.checkAfter(event));
+    }
+    await runSteps();
+    await runAll("last check", (history) => history.check());
+    return [...reports.values()];
+  } catch (error) {
+    const report = `Seeds ${seeds[0]} to ${seeds.at(-1)} lost their cluster: ${getErrorMessage(error)}`;
+    options.log(report);
+    return [...reports.values(), report];
+  } finally {
+    for (const history of histories) history.close();
+    await shared.close();
+  }
+}
+
+function formatFailure(
+  { seed, lines, failure = "" }: History,
+  foldsCase: boolean,
+  { without }: HistoryOptions,
+): string {
+  const omitted = without.length > 0 ? ` WITHOUT=${without.join()}` : "";
+  return [
+    `History ${seed} failed: make test-accounts MYSQL=${TESTED_MYSQL_SERIES} SEED=${seed} HISTORIES=1${omitted}`,
+    `  with lower_case_table_names=${Number(foldsCase)}`,
+    ...lines.map((line, at) => `  ${at + 1}. ${line}`),
+    ...failure.split("\n").map((line) => `  ! ${line}`),
+  ].join("\n");
+}
