@@ -2,7 +2,7 @@
  * Runs the controller for MySQLUsers and MySQLDatabases against a loopback cluster. Only Kubernetes is
  * simulated: the objects are kept in memory, and a timer replaces the watches.
  */
-import { ANNOTATION, CLEANUP_FINALIZER, LABEL } from "../../../api/kinds/labels";
+import { ANNOTATION, buildClusterLabels, CLEANUP_FINALIZER, LABEL } from "../../../api/kinds/labels";
 import type { MySQLDatabaseSpec } from "../../../api/kinds/mysqldatabase";
 import type { MySQLUserSpec } from "../../../api/kinds/mysqluser";
 import type { MySQLCluster, MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
@@ -11,6 +11,8 @@ import { buildApplicationHosts } from "../../../capabilities/core/cluster/applic
 import { getLeadershipKey } from "../../../capabilities/core/cluster/members/leadership";
 import type { AccountResource } from "../../../capabilities/accounts/users/resources";
 import { AccountController } from "../../../capabilities/accounts/users/accountController";
+import { readPendingAccountDrops } from "../../../capabilities/accounts/users/pendingDrops";
+import { readPendingAccountLocks } from "../../../capabilities/accounts/users/pendingLocks";
 import type { ControllerLogger } from "../../../lib/kube/log";
 import type { KubeObject, Secret } from "../../../lib/kube/objects";
 import { validateDatabase } from "../../../webhooks/mysqldatabase/admission";
@@ -22,6 +24,7 @@ import { createLoopbackAgentClient } from "./controllerAgents";
 import { LOOPBACK_PORTS } from "./instance";
 
 const NAMESPACE = "retail";
+const SYSTEM_SECRET = `Secret ${NAMESPACE}/${resourceNames.systemSecret("shop")}`;
 const WATCH_MS = 100;
 const READY_TIMEOUT_MS = 240_000;
 /** The loopback agent client ignores these and uses the cluster's certificate. */
@@ -45,6 +48,9 @@ export class LoopbackAccountsController {
     this.changeCluster(spec);
     const { certificate, key } = cluster.authority;
     this.putSecret(resourceNames.caSecret("shop"), { "tls.crt": certificate, "tls.key": key });
+    const labels = buildClusterLabels("shop", "secret");
+    const metadata = { name: resourceNames.systemSecret("shop"), namespace: NAMESPACE, labels };
+    this.kube.putAt(SYSTEM_SECRET, { metadata });
     this.controller = new AccountController({
       kube: this.kube,
       agents: createLoopbackAgentClient(cluster),
@@ -89,7 +95,15 @@ export class LoopbackAccountsController {
     const all = await Promise.all(this.cluster.instances.map((each) => each.status().catch(() => undefined)));
     const primary = all.find((status) => status?.role === "primary" && status.ready);
     const { main: host } = buildApplicationHosts("shop", NAMESPACE, { clusterDomain: "cluster.local" });
-    const endpoint = { caBundle: this.cluster.authority.certificate, host, port: LOOPBACK_PORTS.mysql };
+    const system = this.kube.find<Secret>(SYSTEM_SECRET);
+    const [pendingDrops, pendingLocks] = [readPendingAccountDrops(system), readPendingAccountLocks(system)];
+    const endpoint = {
+      caBundle: this.cluster.authority.certificate,
+      host,
+      port: LOOPBACK_PORTS.mysql,
+      ...(pendingDrops.length > 0 && { pendingDrops }),
+      ...(pendingLocks.length > 0 && { pendingLocks }),
+    };
     if (!primary) return this.controller.clusterRegistry.update(`${NAMESPACE}/shop`, endpoint);
     const { name } = primary;
     const members = this.cluster.instances.filter(({ role }) => role !== "witness").map(toAgentAddress);
