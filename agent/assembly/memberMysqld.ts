@@ -2,6 +2,7 @@
 import * as path from "node:path";
 import { getInstanceName } from "../../api/kinds/names";
 import { agentSupportsScrypt } from "../../api/wire/earlierReleases";
+import { MYSQL_ADMIN_PORT } from "../../api/wire/agent";
 import { POD_PATHS } from "../../api/wire/paths";
 import { buildEncryptionOptions, getPeerHost, type AgentEnv } from "../runtime/env";
 import { readReplicationBlocker } from "../diagnostics/sessions/replicationBlocker";
@@ -58,6 +59,7 @@ export async function buildMemberMysqlOptions(
     isOutsidePod: paths.config !== POD_PATHS.config,
     serverId: env.serverId,
     port: env.mysqlPort,
+    adminPort: MYSQL_ADMIN_PORT,
     bindAddress: env.listenAddress ?? "*",
     reportHost: getPeerHost(env, env.instance),
     address: env.podIp,

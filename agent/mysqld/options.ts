@@ -86,6 +86,8 @@ export interface ManagedMysqldOptions {
   readonly command: readonly string[];
   readonly serverId: number;
   readonly port: number;
+  /** The port of the administrative interface. Undefined in tests whose servers share an address. */
+  readonly adminPort?: number;
   readonly bindAddress: string;
   /** Name by which the other members reach this one. */
   readonly reportHost: string;

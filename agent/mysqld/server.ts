@@ -18,6 +18,8 @@ import type { MemberStatus, TablespaceEncryption } from "../../api/wire/memberSt
 import { SwitchoverLoginHold } from "./clients/heldLogins";
 import { SESSION_IDLE_TIMEOUT_MS, PERSISTENT_SESSIONS_BY_ROLE } from "./connections/ownConnections";
 import { OomKillDetector } from "./lifecycle/oomKills";
+import { AdminSocketRelay } from "./connections/adminSocket";
+import { liftConnectionLimit, liftThroughAdminInterface } from "./connections/connectionLimitLift";
 import { MysqlConnectionKiller } from "./connections/kills";
 import { KeyringManager } from "../../lib/keyring/manager";
 import { buildEncryptionOptions } from "../../lib/keyring/options";
@@ -32,7 +34,7 @@ import type { DemotionNotice, SourceClusterIntent, WriterHistoryRow } from "../.
 import { queryReplicationPort } from "./connections/replicationPort";
 import { MysqlSession, type SqlRow } from "./connections/session";
 import { parseProcesslistRow, type ProcesslistRow } from "./clients/processlist";
-import { getReplicationAccount } from "./sql";
+import { getReplicationAccount, listAgentUsernames } from "./sql";
 import { SupervisorClient } from "./lifecycle/supervisorClient";
 
 /** The session that kills other connections. */
@@ -153,6 +155,7 @@ export class MysqldServer {
     pid: () => this.pid,
     controlSession: () => this.session(CONTROL),
   });
+  private readonly adminSocket: AdminSocketRelay;
   private exitSuppressionDepth = 0;
   private pid: number | undefined;
 
@@ -180,11 +183,26 @@ export class MysqldServer {
       countRejectedLogins: () => this.countRejectedLogins(),
       now: () => performance.now(),
     });
+    this.adminSocket = new AdminSocketRelay({
+      mysqlSocket: options.paths.socket,
+      liftLimit: () => this.liftConnectionLimit(),
+      log,
+    });
+    this.adminSocket.listen();
     this.supervisor = new SupervisorClient(options.paths.supervisorSocket, {
       onExit: (exit) => this.onExit(exit),
       onShutdown: (limitMs) => listener.onShutdown(limitMs),
       onLost: (error) => options.log("lost the connection to the supervisor", { error: error.message }),
     });
+  }
+
+  private async liftConnectionLimit(): Promise<void> {
+    const session = this.session("lift");
+    const secrets = await this.options.secrets();
+    if (session.isOpen) return liftConnectionLimit(session, listAgentUsernames(secrets));
+    // This login waits for the lift, like the one that caused it.
+    void session.open().catch(() => undefined);
+    return liftThroughAdminInterface(this.options, getReplicationAccount(secrets));
   }
 
   /** Reuses an open session, because writers are waiting for the new primary. */
@@ -383,6 +401,7 @@ export class MysqldServer {
   close(): void {
     clearInterval(this.idleTimer);
     this.closeSessions();
+    this.adminSocket.close();
     this.supervisor.close();
   }
 

@@ -37,7 +37,9 @@ export const MYSQL_SERVICE_PROTOCOL = { protocol: "TCP", appProtocol: "tcp" } as
 /** Between pods in Istio's ambient mode, a NetworkPolicy sees this port instead of the real one. */
 export const ISTIO_TUNNEL_PORT = 15008;
 /**
- * MySQL's administrative interface. Members replicate and clone through it if port 3306 presents an
- * externally signed certificate (docs/adr/0017-an-entrance-for-members.md).
+ * MySQL's administrative interface. Members replicate and clone through it, because it has no connection limit
+ * and never presents an externally signed certificate (docs/adr/0017-an-entrance-for-members.md).
  */
 export const MYSQL_ADMIN_PORT = 33062;
+/** "Too many connections", which the administrative interface never returns. */
+export const ER_CON_COUNT_ERROR = 1040;

@@ -22,6 +22,8 @@ export const POD_PATHS = {
   /** emptyDir: sockets, pid files. */
   run: "/run/mysqld",
   mysqlSocket: "/run/mysqld/mysqld.sock",
+  /** The agent relays this socket to `mysqlSocket`, also when all connections are in use. */
+  adminSocket: "/run/mysqld/admin.sock",
   /** Unix socket between supervisor and agent. */
   supervisorSocket: "/run/mysqld/supervisor.sock",
   tmp: "/tmp",

@@ -11,6 +11,6 @@ test.each<[string, true | undefined, MySQLClusterSpec]>([
   ["a new cluster", undefined, {}],
 ])("the exporter's MySQLUser in %s has adopt: %s", (_title, adopt, spec) => {
   const cluster = buildSampleCluster(spec);
-  const users = buildMonitoringAccounts({ cluster, monitoring: {}, hasExternalCert: false }) as MySQLUser[];
+  const users = buildMonitoringAccounts({ cluster, monitoring: {} }) as MySQLUser[];
   expect(users.map((user) => user.spec.adopt)).toEqual([adopt]);
 });

@@ -17,7 +17,7 @@ type Grants = NonNullable<MySQLUser["spec"]["grants"]>;
  */
 const ROTATION_INTERVAL = "30d";
 
-/** Allows connections to the admin port, which is used when the main port serves an external certificate. */
+/** Allows connections to the admin port, which is used when the main port is full or serves an external certificate. */
 const ADMIN_PORT_GRANT: Grants[number] = { scope: "*.*", privileges: ["SERVICE_CONNECTION_ADMIN"] };
 /**
  * Allows reading server status and table definitions, but no rows. information_schema lists a column only to
@@ -35,18 +35,12 @@ export const getMonitoringSecretName = (user: string): string => `${user}-mysql`
 export interface MonitoringAccountsInput {
   readonly cluster: DefaultedCluster;
   readonly monitoring: MonitoringSpec;
-  readonly hasExternalCert: boolean;
 }
 
-export function buildMonitoringAccounts({
-  cluster,
-  monitoring,
-  hasExternalCert,
-}: MonitoringAccountsInput): KubeObject[] {
+export function buildMonitoringAccounts({ cluster, monitoring }: MonitoringAccountsInput): KubeObject[] {
   const { name: clusterName } = cluster.metadata;
   const { exporter = {}, queriesFrom = [] } = monitoring;
-  const adminPort = hasExternalCert ? [ADMIN_PORT_GRANT] : [];
-  const grants = [...MONITOR_GRANTS, ...adminPort];
+  const grants = [...MONITOR_GRANTS, ADMIN_PORT_GRANT];
   return [
     ...(exporter.enabled === false
       ? []
@@ -56,7 +50,7 @@ export function buildMonitoringAccounts({
       : [
           buildAccount(cluster, resourceNames.queries(clusterName), "mysqld_exporter_queries", [
             ...QUERY_GRANTS,
-            ...adminPort,
+            ADMIN_PORT_GRANT,
           ]),
         ]),
   ];

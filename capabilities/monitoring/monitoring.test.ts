@@ -22,7 +22,7 @@ const buildObjects = (monitoring: MonitoringSpec, spec: MySQLClusterSpec = {}, h
   const cluster = buildSampleCluster(spec);
   const input = { cluster, monitoring, hasExternalCert, usesScrapeAnnotations: true, isReady: true };
   return [
-    ...buildMonitoringAccounts({ cluster, monitoring, hasExternalCert }),
+    ...buildMonitoringAccounts({ cluster, monitoring }),
     buildExporterDeployment(input, SAMPLE_CONTROLLER_SETTINGS),
     buildPodMonitor(cluster, monitoring.podMonitor ?? {}),
   ];

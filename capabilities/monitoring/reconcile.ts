@@ -89,7 +89,7 @@ async function applyMonitoring(
 ): Promise<Partial<ObservedClusterState>> {
   const { applier, cluster, name, secrets, settings } = context;
   const hasExternalCert = hasExternalCertificate(secrets.get(resourceNames.tlsSecret(name)));
-  const accounts = buildMonitoringAccounts({ cluster, monitoring, hasExternalCert });
+  const accounts = buildMonitoringAccounts({ cluster, monitoring });
   const foreignAccounts = await applyAccounts(context, accounts, unwatchedApplier);
   const prometheus = await applyPrometheusObjects(context, monitoring, unwatchedApplier);
   // A replica cluster's accounts are created at its promotion. Until then, a login would report MySQL as down.

@@ -11,6 +11,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Duplex } from "node:stream";
 import { createConnection, type RowDataPacket } from "mysql2/promise";
+import { ER_CON_COUNT_ERROR, MYSQL_ADMIN_PORT } from "../../api/wire/agent";
 import type { ArchiverConfig } from "../../api/wire/archive";
 import { getErrorMessage } from "../../utils/errorMessage";
 import { parseGtidSet, type GtidSet } from "../../api/mysql/gtid";
@@ -35,7 +36,7 @@ const NET_WRITE_TIMEOUT_SECONDS = 3_600;
  */
 export const BINLOG_READER_SERVER_ID = 4_294_967_295;
 
-export type BinlogSourceEndpoint = Pick<ArchiverConfig, "source" | "account" | "tls"> & {
+export type BinlogSourceEndpoint = Pick<ArchiverConfig, "source" | "members" | "account" | "tls"> & {
   readonly connectTimeoutMs?: number;
 };
 
@@ -148,9 +149,18 @@ export function getWrappedMysqlErrno(error: unknown): number | undefined {
   return cause instanceof Error && "errno" in cause ? Number(cause.errno) : undefined;
 }
 
-/** Connects to the source. If its host name resolves to all members, selects the writable one. */
+/**
+ * Connects to the source. If its host name resolves to all members, selects the writable one. A full primary is
+ * reached on its administrative interface, which its Service does not expose.
+ */
 export async function connectToBinlogSource(endpoint: BinlogSourceEndpoint): Promise<BinlogSourceConnection> {
-  if (endpoint.source.isEveryone !== true) return connectTo(endpoint, endpoint.source.host);
+  if (endpoint.source.isEveryone !== true)
+    return connectTo(endpoint, endpoint.source.host).catch((error: unknown) => {
+      const host = endpoint.members?.[0]?.host;
+      if (host === undefined || getWrappedMysqlErrno(error) !== ER_CON_COUNT_ERROR) throw error;
+      const source = { host, port: MYSQL_ADMIN_PORT, isEveryone: true } as const;
+      return connectToBinlogSource({ ...endpoint, source }).catch(() => Promise.reject(error));
+    });
   const errors: string[] = [];
   for (const { address } of await lookup(endpoint.source.host, { all: true })) {
     try {

@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { createConnection, type Connection } from "mysql2/promise";
+import { ER_CON_COUNT_ERROR, MYSQL_ADMIN_PORT } from "../../api/wire/agent";
 import type { ExporterConfig, MonitoredMember } from "../../api/wire/metrics";
 import { readMountedLogin } from "./login";
 
@@ -15,13 +16,10 @@ async function connect(
 ): Promise<Connection> {
   const { username: user, password } = await readMountedLogin(account);
   const ssl = { ca: await readFile(authority, "utf8") };
-  const connection = await createConnection({
-    host,
-    port,
-    user,
-    password,
-    ssl,
-    connectTimeout: CONNECT_TIMEOUT_MS,
+  const options = { host, user, password, ssl, connectTimeout: CONNECT_TIMEOUT_MS };
+  const connection = await createConnection({ ...options, port }).catch((error: unknown) => {
+    if ((error as { errno?: unknown }).errno !== ER_CON_COUNT_ERROR) throw error;
+    return createConnection({ ...options, port: MYSQL_ADMIN_PORT }).catch(() => Promise.reject(error));
   });
   // A connection error also rejects the pending query, which reports it.
   connection.on("error", () => undefined);

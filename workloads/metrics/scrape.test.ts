@@ -72,6 +72,23 @@ test("scrapes every agent and server, and collects cluster-wide metrics once fro
   ]);
 });
 
+test.each([
+  { state: "full", usedUp: 1, up: "1" },
+  { state: "down", usedUp: 0, up: "0" },
+])(
+  "a server that is $state and rejects the exporter on port 3306 has mysql_up $up",
+  async ({ usedUp, up }) => {
+    const get = async (url: string): Promise<string> =>
+      url.startsWith("http://exporter")
+        ? `mysql_up ${Number(url.includes("%3A33062"))}\n`
+        : `porpoise_connections_used_up ${usedUp}\n`;
+    const found = (await lines({ ...createFakeSources(), get })).filter((line) =>
+      line.startsWith("mysql_up"),
+    );
+    expect(found.map((line) => line.at(-1))).toEqual([up, up]);
+  },
+);
+
 test("reports an unresponsive member as down and still reports the others", async () => {
   const found = await lines(createFakeSources(["shop-1"]));
   expect(found.filter((line) => /^(mysql_up|porpoise_agent_up)/.test(line)).sort()).toEqual([

@@ -3,6 +3,7 @@
  * unresponsive member loses only its own metrics.
  */
 import { setTimeout as sleep } from "node:timers/promises";
+import { MYSQL_ADMIN_PORT } from "../../api/wire/agent";
 import type { ExporterConfig, MetricsConfig, MonitoredMember } from "../../api/wire/metrics";
 import { addMetricAliases } from "./aliases";
 import type { AutoIncrementScanner } from "./autoIncrement";
@@ -38,6 +39,8 @@ interface AgentScrape {
   readonly member: MonitoredMember;
   readonly labels: MetricLabels;
   readonly role: string;
+  /** All of the server's connections are in use. */
+  readonly isFull: boolean;
   readonly families: MetricFamilies;
 }
 
@@ -119,7 +122,7 @@ async function scrapeAgent(
     ...(text === "" ? [] : buildGauge("porpoise_role", ROLE_HELP, [labels, 1])),
     ...buildGauge("porpoise_agent_up", AGENT_UP_HELP, [stableLabels, Number(text !== "")]),
   ]);
-  return { member, labels, role, families };
+  return { member, labels, role, isFull: /^porpoise_connections_used_up 1$/m.test(text), families };
 }
 
 /** Returns mysqld_exporter's metrics for one member. */
@@ -128,11 +131,10 @@ async function scrapeServer(
   { member, agent }: { readonly member: MonitoredMember; readonly agent: Promise<AgentScrape> },
   { sources, signal }: ScrapeContext,
 ): Promise<MetricFamilies> {
-  const { host, port } = member;
-  if (!exporter || port === undefined) return new Map();
+  if (!exporter || member.port === undefined) return new Map();
   try {
-    const url = buildProbeUrl(exporter.url, { host, port }, exporter.collectors?.each);
-    const text = await sources.get(url, signal);
+    const probe = { exporterUrl: exporter.url, collectors: exporter.collectors?.each };
+    const text = await probeServer(probe, { member, agent }, { sources, signal });
     const lockWaitSeconds = await measureLockWait(text, member, { sources, signal });
     const { labels } = await agent;
     return mergeMetricFamilies([
@@ -144,6 +146,18 @@ async function scrapeServer(
     sources.log(`failed to scrape ${member.instance}: ${String(error)}`);
     return buildGauge("mysql_up", "Whether the MySQL server is up.", [labels, 0]);
   }
+}
+
+/** If the server rejects the exporter because it is full, asks again on the administrative interface. */
+async function probeServer(
+  { exporterUrl, collectors }: { readonly exporterUrl: string; readonly collectors?: readonly string[] },
+  { member, agent }: { readonly member: MonitoredMember; readonly agent: AgentScrape | Promise<AgentScrape> },
+  { sources, signal }: ScrapeContext,
+): Promise<string> {
+  const { host, port = 0 } = member;
+  const text = await sources.get(buildProbeUrl(exporterUrl, { host, port }, collectors), signal);
+  if (!/^mysql_up 0$/m.test(text) || !(await agent).isFull) return text;
+  return sources.get(buildProbeUrl(exporterUrl, { host, port: MYSQL_ADMIN_PORT }, collectors), signal);
 }
 
 /** Connects to MySQL only if the exporter's response shows a waiting session. */
@@ -189,15 +203,16 @@ export function selectClusterMetricsSource<T extends Pick<AgentScrape, "member" 
  */
 async function scrapeClusterWide(
   { namespace, cluster, exporter, queries }: MetricsConfig,
-  { member }: AgentScrape,
+  agent: AgentScrape,
   { sources, signal }: ScrapeContext,
 ): Promise<MetricFamilies> {
   const labels = { namespace, cluster, instance: cluster };
-  const { host, port = 0 } = member;
+  const { member } = agent;
   const once = exporter?.collectors?.once ?? [];
   const tables = async (): Promise<MetricFamilies> => {
     if (!exporter || once.length === 0) return new Map();
-    const text = await sources.get(buildProbeUrl(exporter.url, { host, port }, once), signal);
+    const probe = { exporterUrl: exporter.url, collectors: once };
+    const text = await probeServer(probe, { member, agent }, { sources, signal });
     // Server and exporter health is reported per member.
     return new Map(
       [...parseMetricFamilies(text, labels)].filter(([name]) => !/^mysql_(up|exporter_)/.test(name)),

@@ -24,8 +24,8 @@ import {
 import {
   buildReplicationPortGrantSql,
   REPLICATION_PORT_PRIVILEGE,
-  hasDedicatedReplicationPort,
 } from "../../mysqld/connections/replicationPort";
+import { buildLiftProcedure } from "../../mysqld/connections/connectionLimitLift";
 import { hasForeignGrantTables } from "../../mysqld/credentials/foreignTables";
 import {
   DELETE_STALE_ACCOUNT_DIGESTS_SQL,
@@ -276,10 +276,11 @@ async function upgradeAccountOptions(
   await alter(buildMissingPrivilegeQuery(PROTECTED_ACCOUNT_PRIVILEGE, { username, host: "%" }), (rows) =>
     buildGrantMissingPrivilegeSql(PROTECTED_ACCOUNT_PRIVILEGE, rows),
   );
-  if (hasDedicatedReplicationPort(await server.userConfig()))
-    await alter(buildMissingPrivilegeQuery(REPLICATION_PORT_PRIVILEGE, { username, host: "%" }), () =>
-      buildReplicationPortGrantSql(getReplicationAccount(secrets)),
-    );
+  await alter(buildMissingPrivilegeQuery(REPLICATION_PORT_PRIVILEGE, { username, host: "%" }), () =>
+    buildReplicationPortGrantSql(getReplicationAccount(secrets)),
+  );
+  // The replicas of a new cluster then change ports before it has clients.
+  await server.readMembersPort("provision", QUERY_TIMEOUT_MS);
   if (secrets.root !== undefined)
     await alter(buildMissingPrivilegeQuery(RESERVED_CONNECTION_PRIVILEGE, secrets.root), (rows) =>
       buildGrantMissingPrivilegeSql(RESERVED_CONNECTION_PRIVILEGE, rows),
@@ -315,7 +316,8 @@ async function withoutKnownPassword(session: MysqlSession, wanted: SystemItem): 
 }
 
 function listSystemProcedures(secrets: AccountSecrets): SystemItem[] {
-  return buildKillProcedures(listAgentUsernames(secrets)).map(({ name, statements }) => ({
+  const lift = buildLiftProcedure(getReplicationAccount(secrets).username);
+  return [...buildKillProcedures(listAgentUsernames(secrets)), lift].map(({ name, statements }) => ({
     kind: "procedure",
     name,
     content: statements.join(";"),

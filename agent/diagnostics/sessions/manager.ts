@@ -10,18 +10,17 @@ import {
   getMysqlErrorNumber,
   killMysqlConnection,
 } from "../../mysqld/connections/session";
-import type { MysqldDiagnosticsPort, SqlBatchRunner } from "../../member/control";
+import type { MysqldDiagnosticsPort } from "../../member/control";
 import { readSessions, type RunStatements } from "./list";
 import { EVENTUAL_CONSISTENCY_SQL } from "../../mysqld/sql";
 
 const QUERY_TIMEOUT_MS = 10_000;
 /** One round trip for each of thousands of sessions would take too long on an overloaded server. */
 const KILL_BATCH_SIZE = 100;
-const ER_CON_COUNT_ERROR = 1040;
 
 export type SessionSource = Pick<
   MysqldDiagnosticsPort,
-  "diagnosticsSession" | "persistentSession" | "listOwnUsers" | "isExcludedLogin"
+  "diagnosticsSession" | "listOwnUsers" | "isExcludedLogin"
 >;
 
 export class SessionManager {
@@ -53,22 +52,10 @@ export class SessionManager {
     return readSessions(run, (id, user) => own.includes(user) || this.mysqld.isExcludedLogin(id, user));
   }
 
-  /**
-   * MySQL reserves only one connection beyond max_connections. If that is taken too, a session that is always
-   * open is used.
-   */
   private async connect(): Promise<RunStatements> {
-    const { diagnosticsSession, persistentSession } = this.mysqld;
+    const { diagnosticsSession: session } = this.mysqld;
     // Otherwise, every statement on a new primary of a group would wait for the backlog.
-    const session: SqlBatchRunner = await diagnosticsSession
-      .runBatch([EVENTUAL_CONSISTENCY_SQL], QUERY_TIMEOUT_MS)
-      .then(
-        () => diagnosticsSession,
-        (error: unknown) => {
-          if (getMysqlErrorNumber(error) !== ER_CON_COUNT_ERROR) throw error;
-          return persistentSession;
-        },
-      );
+    await session.runBatch([EVENTUAL_CONSISTENCY_SQL], QUERY_TIMEOUT_MS);
     return (statements) => session.runBatch(statements, QUERY_TIMEOUT_MS);
   }
 }

@@ -76,6 +76,7 @@ export type MyCnfInput = Pick<
   | "paths"
   | "serverId"
   | "port"
+  | "adminPort"
   | "bindAddress"
   | "reportHost"
   | "address"

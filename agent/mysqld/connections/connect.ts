@@ -9,6 +9,8 @@ import { createConnection, type Connection, type ConnectionOptions } from "mysql
 import { withTimeout } from "../../runtime/timeout";
 import { EXPRESSION_SQL_MODES } from "../../../api/mysql/dataOptions";
 import { quoteString } from "../../../api/mysql/quote";
+import { ER_CON_COUNT_ERROR } from "../../../api/wire/agent";
+import { getAdminSocketPath } from "./adminSocket";
 
 /** Applies once to connecting and once to the first statement. */
 export const MYSQL_CONNECT_TIMEOUT_MS = 5_000;
@@ -58,20 +60,23 @@ export function buildUserDataSessionSql(...sqlModes: readonly string[]): string 
   return `SET SESSION time_zone=DEFAULT, sql_mode=CONCAT_WS(',', ${[...sqlModes.map(quoteString), ...inherited].join(", ")})`;
 }
 
+/** With `trace`, the library would capture a stack trace for every statement. */
+const logIn = (options: ConnectionOptions): Promise<Connection> =>
+  createConnection({ ...options, connectTimeout: MYSQL_CONNECT_TIMEOUT_MS, trace: false });
+
 /**
  * Opens a connection whose session does not depend on the user's options. `onAccepted` receives the
- * connection id as soon as the login succeeds.
+ * connection id as soon as the login succeeds. A full local mysqld is reached through the administrative socket.
  * @throws the server's error; Error on a timeout
  */
 export async function connectToMysqld(
   options: ConnectionOptions,
   onAccepted: (id: number) => void = () => undefined,
 ): Promise<Connection> {
-  // With `trace`, the library would capture a stack trace for every statement.
-  const connection = await createConnection({
-    ...options,
-    connectTimeout: MYSQL_CONNECT_TIMEOUT_MS,
-    trace: false,
+  const connection = await logIn(options).catch((error: unknown) => {
+    const { socketPath } = options;
+    if (socketPath === undefined || (error as { errno?: unknown }).errno !== ER_CON_COUNT_ERROR) throw error;
+    return logIn({ ...options, socketPath: getAdminSocketPath(socketPath) });
   });
   connection.on("error", () => undefined); // A connection error also rejects the query below.
   onAccepted(connection.threadId);

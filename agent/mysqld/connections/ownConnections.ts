@@ -3,7 +3,7 @@
  * still get as many as the user configured.
  */
 
-const COMMON_SESSIONS = ["control", "fence", "nudge0", "observe"] as const;
+const COMMON_SESSIONS = ["control", "fence", "lift", "nudge0", "observe"] as const;
 
 export const PERSISTENT_SESSIONS_BY_ROLE = {
   /**
@@ -30,16 +30,16 @@ export const SESSION_IDLE_TIMEOUT_MS = 10_000;
 
 /**
  * Covers the agent's sessions, one connection per replica, and root. Just after a start and a promotion, the
- * agent has 24 sessions. Half of them then time out, which leaves room for the connections of a clone.
+ * agent has 25 sessions. Half of them then time out, which leaves room for the connections of a clone.
  */
 const RESERVED_CONNECTIONS = 32;
 /** The largest value that MySQL accepts. */
-const MAX_CONNECTIONS = 100_000;
+export const MAX_CONNECTIONS = 100_000;
 
 /**
  * Adds Porpoise's reserve to the requested max_connections. Unless the user sets max_user_connections, other
- * accounts are limited to the requested number. Otherwise clients could lock out root, who can kill them, and
- * the replicas that acknowledge commits. A non-numeric value is left for mysqld to reject.
+ * accounts are limited to the requested number, so that one account cannot use up the reserve. Several accounts
+ * can (ADR 147). A non-numeric value is left for mysqld to reject.
  */
 export function computeConnectionLimits({
   max_connections: requested,

@@ -1,8 +1,6 @@
 /**
- * A dedicated port for traffic between members. If port 3306 presents a certificate from a shared CA, anyone
- * with another certificate from that CA could impersonate a member. Such a cluster therefore replicates and
- * clones through MySQL's administrative interface, which presents the cluster's own certificate and trusts
- * only the cluster's CA.
+ * Members replicate and clone through MySQL's administrative interface. It has no connection limit (ADR 147), and
+ * it presents the cluster's own certificate even if port 3306 presents one from a shared CA (ADR 17).
  */
 import { quoteAccount, quoteString } from "../../../api/mysql/quote";
 import type { MysqlCredentials, ManagedMysqldOptions } from "../options";
@@ -10,15 +8,12 @@ import type { SqlRow, MysqlSession } from "./session";
 import { getMyCnfOption } from "../config/userOption";
 
 /**
- * The controller requests the port with this option in the user's part of my.cnf
- * (api/plan/effectiveOptions.ts).
+ * Where a cluster cannot work without the port, the controller sets this option in the user's part of my.cnf
+ * (api/plan/effectiveOptions.ts), which restarts a mysqld that an agent before 0.7.0 started without it.
  */
 const PORT_OPTION = "admin_port";
 /** Required to log in on the administrative interface. It does not bypass the fence. */
 export const REPLICATION_PORT_PRIVILEGE = "SERVICE_CONNECTION_ADMIN";
-
-export const hasDedicatedReplicationPort = (userConfig: string): boolean =>
-  getMyCnfOption(userConfig, PORT_OPTION) !== undefined;
 
 /** `directory` is where a TLS Secret is mounted. */
 export const buildTlsFileOptions = (directory: string): Readonly<Record<string, string>> => ({
@@ -30,9 +25,9 @@ export const buildTlsFileOptions = (directory: string): Readonly<Record<string, 
 /** The administrative interface binds to a single address and accepts no wildcard. */
 export function buildReplicationPortOptions(
   userConfig: string,
-  { address, paths }: Pick<ManagedMysqldOptions, "address" | "paths">,
+  { address, adminPort, paths }: Pick<ManagedMysqldOptions, "address" | "adminPort" | "paths">,
 ): Readonly<Record<string, string>> {
-  const port = getMyCnfOption(userConfig, PORT_OPTION);
+  const port = getMyCnfOption(userConfig, PORT_OPTION) ?? adminPort?.toString();
   if (port === undefined || paths.agentTls === undefined) return {};
   const files = Object.entries(buildTlsFileOptions(paths.agentTls)).map(([name, file]) => [
     `admin_${name}`,

@@ -55,8 +55,14 @@ export class MysqlSession {
   private connectionPromise: Promise<OpenConnection> | undefined;
   private pendingQueries = 0;
   private lastUsedAt = -Infinity;
+  private loggedIn: Promise<OpenConnection> | undefined;
 
   constructor(private readonly options: MysqlSessionOptions) {}
+
+  /** Whether the next query needs no login. */
+  get isOpen(): boolean {
+    return this.loggedIn !== undefined && this.loggedIn === this.connectionPromise;
+  }
 
   /**
    * @throws the server's error, QueryTimeoutError (the statement is then killed), or the reason for an abort
@@ -120,7 +126,9 @@ export class MysqlSession {
     this.lastUsedAt = performance.now();
     const opening = (this.connectionPromise ??= this.connect(() => this.forget(opening)));
     try {
-      return await opening;
+      const open = await opening;
+      this.loggedIn = opening;
+      return open;
     } catch (error) {
       this.forget(opening);
       throw error;

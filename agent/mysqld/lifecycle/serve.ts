@@ -13,7 +13,7 @@ import { readLastGoodConfig } from "../config/lastGoodOptions";
 import { buildRedoChecksumArgs } from "../config/redoChecksums";
 import type { MysqldServer } from "../server";
 import { getMysqlErrorNumber } from "../connections/session";
-import { buildReplicationPortGrantSql, hasDedicatedReplicationPort } from "../connections/replicationPort";
+import { buildReplicationPortGrantSql } from "../connections/replicationPort";
 import {
   buildAddPasswordSql,
   listAgentAccounts,
@@ -104,9 +104,7 @@ async function restartWithRepairedAccounts(
   const statements = [
     "SET sql_log_bin=0",
     ...buildRecreateAgentAccountsSql(secrets),
-    ...(hasDedicatedReplicationPort(await server.userConfig())
-      ? [buildReplicationPortGrantSql(getReplicationAccount(secrets))]
-      : []),
+    buildReplicationPortGrantSql(getReplicationAccount(secrets)),
     buildAddPasswordSql(system, "localhost"),
     buildAddPasswordSql(getReplicationAccount(secrets), "%"),
     buildPolicyExemptionSql(

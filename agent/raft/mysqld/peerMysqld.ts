@@ -1,12 +1,12 @@
 /** Queries another member's mysqld. */
-import { readFile } from "node:fs/promises";
-import { join } from "node:path";
-import type { Connection } from "mysql2/promise";
 import type { GtidText } from "../../../api/mysql/gtid";
 import type { MemberId } from "../core/types";
-import { connectToMysqld } from "../../mysqld/connections/connect";
-import type { MysqlCredentials, ManagedMysqldOptions } from "../../mysqld/options";
-import { ER_ACCESS_DENIED, getMysqlErrorNumber, type SqlRow } from "../../mysqld/connections/session";
+import {
+  connectAsReplicationAccount,
+  type ReplicationLogin,
+} from "../../mysqld/connections/replicationLogin";
+import type { ManagedMysqldOptions } from "../../mysqld/options";
+import type { SqlRow } from "../../mysqld/connections/session";
 import { getReplicationAccount } from "../../mysqld/sql";
 import { withTimeout } from "../../runtime/timeout";
 import { getConnectionSocket, streamRows } from "../../../lib/mysqlProtocol/mysql2Client";
@@ -82,36 +82,10 @@ export async function withPeerRowStream<T>(
   }
 }
 
-interface PeerConnection {
-  readonly connection: Connection;
-  readonly password: string;
-}
-
 export async function connectToPeer(
   options: ManagedMysqldOptions,
   member: MemberId,
-): Promise<PeerConnection> {
-  const { previousPassword, ...account } = getReplicationAccount(await options.secrets());
-  return connectWithAccount(options, member, account).catch((error: unknown) => {
-    if (previousPassword === undefined || getMysqlErrorNumber(error) !== ER_ACCESS_DENIED) throw error;
-    return connectWithAccount(options, member, { ...account, password: previousPassword });
-  });
-}
-
-async function connectWithAccount(
-  options: ManagedMysqldOptions,
-  member: MemberId,
-  account: MysqlCredentials,
-): Promise<PeerConnection> {
-  const { username: user, password } = account;
-  const { agentTls } = options.paths;
-  const file = (name: string): Promise<Buffer> => readFile(join(agentTls ?? "", name));
-  const ssl =
-    agentTls === undefined
-      ? { rejectUnauthorized: false } // The account requires TLS even without certificates.
-      : { ca: await file("ca.crt"), cert: await file("tls.crt"), key: await file("tls.key") };
-  return {
-    connection: await connectToMysqld({ ...options.resolveAddress(member), user, password, ssl }),
-    password,
-  };
+): Promise<ReplicationLogin> {
+  const account = getReplicationAccount(await options.secrets());
+  return connectAsReplicationAccount(options, options.resolveAddress(member), account);
 }

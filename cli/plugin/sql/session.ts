@@ -59,13 +59,16 @@ export function selectSqlSessionTarget(
  * variables. No history file is written. The official image has no locale, so the client would default to
  * latin1.
  */
-const buildClientScript = (program: "mysql" | "mysqldump"): string => `
+const buildClientScript = (
+  program: "mysql" | "mysqldump",
+  socket: string = POD_PATHS.mysqlSocket,
+): string => `
 cd "$1" && export MYSQL_PS1="$2" MYSQL_HISTFILE=/dev/null && shift 2 || exit
 quoted() { printf '"%s"' "$(sed 's/[\\\\"]/\\\\&/g' "$1")"; }
 exec ${program} --defaults-extra-file=/dev/fd/3 "$@" 3<<END
 [client]
 default-character-set=utf8mb4
-socket=${POD_PATHS.mysqlSocket}
+socket=${socket}
 user=$(quoted username)
 password=$(quoted password)
 [mysql]
@@ -73,16 +76,22 @@ $(test ! -e database || printf 'database=%s' "$(quoted database)")
 END`;
 export const MYSQL_CLIENT_SCRIPT = buildClientScript("mysql");
 
-/** Returns the arguments that follow `kubectl exec POD --`. */
+/**
+ * The agent's socket also works when all connections are in use. Its file outlives the agent, so the kernel is asked
+ * whether anything listens on it. Dumps bypass the agent, whose process also sends the heartbeats.
+ */
+const ROOT_SOCKET = `$(grep -qsF ${POD_PATHS.adminSocket} /proc/net/unix && echo ${POD_PATHS.adminSocket} || echo ${POD_PATHS.mysqlSocket})`;
+
+/** Returns the arguments that follow `kubectl exec POD --`. Imports and exports name their `dumpProgram`. */
 export const buildMysqlClientCommand = (
   { instance, role, account }: SqlSessionTarget,
   args: readonly string[],
-  program: "mysql" | "mysqldump" = "mysql",
+  dumpProgram?: "mysql" | "mysqldump",
 ): string[] => [
   ...[
     "sh",
     "-c",
-    buildClientScript(program),
+    buildClientScript(dumpProgram ?? "mysql", account === "root" && !dumpProgram ? ROOT_SOCKET : undefined),
     "sh",
     `${POD_PATHS.secrets}/${account}`,
     `${instance} (${role}) [\\d]> `,

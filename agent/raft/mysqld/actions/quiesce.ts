@@ -39,7 +39,7 @@ const DRAIN_STALL_MS = 50;
 export const quiescePrimary: MysqldActionHandler<"quiesce"> = async (context) => {
   const { server, term } = context;
   // Open the sessions before writers are blocked. Any that fails here is opened on first use.
-  await server.openSessions(PERSISTENT_SESSIONS_BY_ROLE.replica).catch(() => undefined);
+  await server.openSessions([...PERSISTENT_SESSIONS_BY_ROLE.replica, "quiesce"]).catch(() => undefined);
   await drainPrimary(context);
   await stopRemoteChannelForSwitchover(context);
   const begunAt = performance.now();

@@ -10,6 +10,7 @@ import { MYSQL_ADMIN_PORT } from "../../../../api/wire/agent";
 import { digestActiveCertificate } from "../../../../api/plan/activeCertificate";
 import { createTestCa, writeCertificates, type TestCertificateAuthority } from "../../../kit/certificates";
 import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../../../kit/process/cluster";
+import { buildReleasedPrograms, RELEASE_0_6_0, replaceAgents } from "../../../kit/process/releasedAgents";
 import { waitUntil } from "../../../kit/waits";
 import { renewLoopbackCertificate, readPresentedCommonName } from "../../../kit/lab/certificates";
 import { startFirstTerm } from "../../../kit/lab/firstTerm";
@@ -25,8 +26,10 @@ let writer: UniqueIdWriter;
 let company: TestCertificateAuthority;
 
 beforeAll(async () => {
-  cluster = await startRelaxedCluster({ subnet: 21 });
+  // Later agents start every mysqld with the port.
+  cluster = await startRelaxedCluster({ subnet: 21, programs: await buildReleasedPrograms(RELEASE_0_6_0) });
   await initialiseForWriters(cluster, TIMEOUT_MS);
+  await replaceAgents(cluster);
   writer = new UniqueIdWriter(cluster, "certificates", 50);
   company = await createTestCa("Example Corp");
 });

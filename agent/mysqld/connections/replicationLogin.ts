@@ -1,0 +1,34 @@
+/** Logs in to a member's mysqld over the network, as the replication account. */
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { Connection } from "mysql2/promise";
+import type { ManagedMysqldOptions, MysqlCredentials } from "../options";
+import { connectToMysqld } from "./connect";
+import { ER_ACCESS_DENIED, getMysqlErrorNumber } from "./session";
+
+export interface ReplicationLogin {
+  readonly connection: Connection;
+  /** The password that mysqld accepted. */
+  readonly password: string;
+}
+
+/** Falls back to the previous password. @throws the connection's or the server's error */
+export async function connectAsReplicationAccount(
+  { paths: { agentTls } }: Pick<ManagedMysqldOptions, "paths">,
+  address: { readonly host: string; readonly port: number },
+  { username: user, password: current, previousPassword }: MysqlCredentials,
+): Promise<ReplicationLogin> {
+  const file = (name: string): Promise<Buffer> => readFile(join(agentTls ?? "", name));
+  const ssl =
+    agentTls === undefined
+      ? { rejectUnauthorized: false } // The account requires TLS even without certificates.
+      : { ca: await file("ca.crt"), cert: await file("tls.crt"), key: await file("tls.key") };
+  const logIn = async (password: string): Promise<ReplicationLogin> => ({
+    connection: await connectToMysqld({ ...address, user, password, ssl }),
+    password,
+  });
+  return logIn(current).catch((error: unknown) => {
+    if (previousPassword === undefined || getMysqlErrorNumber(error) !== ER_ACCESS_DENIED) throw error;
+    return logIn(previousPassword);
+  });
+}

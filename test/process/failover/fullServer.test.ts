@@ -1,0 +1,58 @@
+/** Several accounts use up every connection and keep retrying. The agent, root and the replicas still connect. */
+import { afterAll, beforeAll, beforeEach, expect, onTestFailed, test } from "vitest";
+import { createFloodAccounts } from "../../kit/clients/connectionFlood";
+import {
+  expectCleanSwitchover,
+  fillServer,
+  FULL_SERVER_CONFIG,
+  runPluginSqlAsRoot,
+} from "../../kit/loopback/fullServer";
+import { findReplica, initialiseForWriters, startRelaxedCluster } from "../../kit/loopback/steps";
+import type { LoopbackCluster } from "../../kit/process/cluster";
+
+let cluster: LoopbackCluster;
+
+beforeAll(async () => {
+  cluster = await startRelaxedCluster({
+    subnet: 237,
+    config: FULL_SERVER_CONFIG,
+  });
+  await createFloodAccounts(await initialiseForWriters(cluster));
+});
+beforeEach(() => onTestFailed(async () => console.log((await cluster.logTails(30)).join("\n"))));
+afterAll(() => cluster.close());
+
+const LIMITS = "SELECT CURRENT_USER(), @@max_connections, @@global.max_user_connections";
+
+test("root logs in to a full primary every time, and clients get neither fewer nor ever more connections", async () => {
+  const primary = await cluster.waitForPrimary();
+  const flood = await fillServer(primary);
+  for (let count = 0; count < 10; count += 1)
+    expect(await runPluginSqlAsRoot(primary, LIMITS)).toBe("root@localhost\t62\t30");
+  expect(flood.connections.size).toBeGreaterThanOrEqual(30);
+  expect(flood.connections.size).toBeLessThan(62);
+
+  const [victim] = flood.connections;
+  await runPluginSqlAsRoot(primary, `CALL porpoise.kill_connection(${victim.threadId})`);
+  await expect.poll(() => flood.connections.has(victim), { timeout: 10_000 }).toBe(false);
+  await expect(runPluginSqlAsRoot(primary, "CALL porpoise.lift_connection_limit()")).rejects.toThrow(
+    /Only the agent/,
+  );
+});
+
+test("a full primary switches over without a restart, and follows its full successor", async () => {
+  const flood = await fillServer(cluster);
+  await expectCleanSwitchover(cluster);
+  await flood.waitUntilFull();
+  await expectCleanSwitchover(cluster);
+});
+
+test("a restarted agent takes over its full mysqld", async () => {
+  const replica = findReplica(cluster, await cluster.waitForPrimary());
+  await fillServer(replica);
+  const [agent, mysqld] = [await replica.agentPid(), await replica.mysqldPid()];
+  process.kill(agent, "SIGKILL");
+  await expect.poll(() => replica.agentPid().catch(() => agent), { timeout: 30_000 }).not.toBe(agent);
+  await cluster.waitForPrimary();
+  expect(await replica.mysqldPid()).toBe(mysqld);
+});
