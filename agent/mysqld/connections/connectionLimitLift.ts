@@ -15,21 +15,17 @@ import { killMysqlConnection, type MysqlSession } from "./session";
 
 /** Long enough for a busy agent to connect to the socket. */
 const LIFT_SECONDS = 0.02;
-const LOCK = "'porpoise.connection_limit'";
 
 /**
  * mysqld restores the limits itself, so an agent that dies cannot leave them lifted. Meanwhile,
- * max_user_connections rejects clients that already have a connection. The lock keeps a second caller from saving
- * the lifted values, and a value that was changed in between is kept.
+ * max_user_connections rejects clients that already have a connection. A value that was changed in between is kept.
  */
 const LIFT_STATEMENTS = [
-  `DO GET_LOCK(${LOCK}, -1)`,
-  "SET @total = @@global.max_connections, @each = @@global.max_user_connections",
-  `SET GLOBAL max_user_connections = 1, GLOBAL max_connections = ${MAX_CONNECTIONS}`,
+  "SET @total = @@global.max_connections, @each = @@global.max_user_connections, " +
+    `GLOBAL max_user_connections = 1, GLOBAL max_connections = ${MAX_CONNECTIONS}`,
   `DO SLEEP(${LIFT_SECONDS})`,
   `SET GLOBAL max_connections = IF(@@global.max_connections = ${MAX_CONNECTIONS}, @total, @@global.max_connections), ` +
     "GLOBAL max_user_connections = IF(@@global.max_user_connections = 1, @each, @@global.max_user_connections)",
-  `DO RELEASE_LOCK(${LOCK})`,
 ];
 
 /**
@@ -42,11 +38,10 @@ export async function liftConnectionLimit(
   agentUsers: readonly string[],
 ): Promise<void> {
   const results = await session.batch(["SHOW PROCESSLIST", ...LIFT_STATEMENTS, "SHOW PROCESSLIST"]);
-  const [before = [], after = []] = [results[0], results.at(-1)].map((rows) =>
-    rows?.map(parseProcesslistRow),
-  );
-  const newestId = before.reduce((newest, { id }) => Math.max(newest, id), 0);
-  for (const { id } of selectClientSessions(after, agentUsers))
+  const newestId = (results[0] ?? []).reduce((newest, { Id }) => Math.max(newest, Number(Id)), 0);
+  // Scheduled events and sessions on the socket have no port.
+  const remote = (results.at(-1) ?? []).filter(({ Host }) => /:\d+$/.test(String(Host)));
+  for (const { id } of selectClientSessions(remote.map(parseProcesslistRow), agentUsers))
     if (id > newestId) await killMysqlConnection((sql) => session.query(sql), id);
 }
 

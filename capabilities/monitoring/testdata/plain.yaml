@@ -27,6 +27,9 @@ spec:
     - scope: '*.*'
       privileges:
         - REFERENCES
+    - scope: '*.*'
+      privileges:
+        - SERVICE_CONNECTION_ADMIN
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -1,5 +1,9 @@
 /** Several accounts use up every connection and keep retrying. The agent, root and the replicas still connect. */
 import { afterAll, beforeAll, beforeEach, expect, onTestFailed, test } from "vitest";
+import { getConnectionSocket } from "../../../lib/mysqlProtocol/mysql2Client";
+import { liftConnectionLimit } from "../../../agent/mysqld/connections/connectionLimitLift";
+import { getAgentLogin } from "../../kit/process/podSetup";
+import { openConnection } from "../../kit/process/query";
 import { createFloodAccounts } from "../../kit/clients/connectionFlood";
 import {
   expectCleanSwitchover,
@@ -55,4 +59,27 @@ test("a restarted agent takes over its full mysqld", async () => {
   await expect.poll(() => replica.agentPid().catch(() => agent), { timeout: 30_000 }).not.toBe(agent);
   await cluster.waitForPrimary();
   expect(await replica.mysqldPid()).toBe(mysqld);
+});
+
+test("mysqld restores its limits if the agent dies while it lifts them", async () => {
+  const primary = await cluster.waitForPrimary();
+  const agent = await openConnection({ ...getAgentLogin(primary.directory), multipleStatements: true });
+  const socket = getConnectionSocket(agent);
+  const sendAndDie = async (statements: readonly string[]) => {
+    // Without the leading SHOW PROCESSLIST, the limits are lifted before mysqld can notice the closed socket.
+    void agent.query(statements.slice(1).join(";")).catch(() => undefined);
+    await new Promise((resolve) => socket.write("", resolve));
+    socket.destroy();
+    return [];
+  };
+  const readSetTime = () =>
+    primary.sql(
+      "SELECT set_time FROM performance_schema.variables_info WHERE variable_name = 'max_connections'",
+    );
+  const before = await readSetTime();
+  await liftConnectionLimit({ batch: sendAndDie, query: () => Promise.resolve([]) }, []);
+  await expect.poll(readSetTime, { timeout: 10_000 }).not.toEqual(before);
+  await expect
+    .poll(() => runPluginSqlAsRoot(primary, LIMITS), { timeout: 10_000 })
+    .toBe("root@localhost\t62\t30");
 });
