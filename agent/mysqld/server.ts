@@ -39,6 +39,8 @@ import { SupervisorClient } from "./lifecycle/supervisorClient";
 
 /** The session that kills other connections. */
 const CONTROL = "control";
+/** The session that lets the others log in to a full mysqld. */
+const LIFT = "lift";
 const REJECTED_LOGINS_QUERY = "SHOW GLOBAL STATUS LIKE 'Aborted_connects'";
 
 export interface MysqldLifecycleListener {
@@ -197,7 +199,7 @@ export class MysqldServer {
   }
 
   private async liftConnectionLimit(): Promise<void> {
-    const session = this.session("lift");
+    const session = this.session(LIFT);
     const secrets = await this.options.secrets();
     if (session.isOpen) return liftConnectionLimit(session, listAgentUsernames(secrets));
     // This login waits for the lift, like the one that caused it.
@@ -233,7 +235,11 @@ export class MysqldServer {
     if (found !== undefined) return found;
     const session = new MysqlSession({
       socketPath: this.options.paths.socket,
-      account: async () => (await this.options.secrets()).system,
+      account: async () => {
+        // If a full mysqld has only its one extra connection left, no other session must take it.
+        if (purpose !== LIFT && !this.hasAgentLoggedIn) await this.session(LIFT).open();
+        return (await this.options.secrets()).system;
+      },
       onOpened: (id) => {
         this.hasAgentLoggedIn = true;
         this.connectionKiller.onOpened(id);

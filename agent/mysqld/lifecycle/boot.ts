@@ -124,7 +124,7 @@ async function prepareLogsAfterCrash(server: MysqldServer): Promise<void> {
  */
 export async function openFenceSessions(server: MysqldServer): Promise<void> {
   const { readOnlyTimeoutMs } = server.limits;
-  const opening = server.openSessions(["control", "fence", "lift"]);
+  const opening = server.openSessions(["control", "fence"]);
   await withTimeout(
     opening,
     readOnlyTimeoutMs,

@@ -113,7 +113,7 @@ test("waits for the fencing sessions, and opens the failover sessions in the bac
     keepSessions: (of: string) => void calls.push(of),
   };
   await openFenceSessions(server as unknown as Mysqld);
-  expect(calls).toEqual(["control", "fence", "lift", "replica"]);
+  expect(calls).toEqual(["control", "fence", "replica"]);
 });
 
 test("I7: a new agent clears any lease that its predecessor renewed after mysqld had exited", async () => {

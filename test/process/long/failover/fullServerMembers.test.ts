@@ -1,5 +1,6 @@
 /** More cases of test/process/failover/fullServer.test.ts: other pods, Group Replication and an updated agent. */
 import { readFile } from "node:fs/promises";
+import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { connectToBinlogSource } from "../../../../workloads/binlog/source";
 import {
@@ -17,6 +18,8 @@ import {
 import { findReplica, initialiseForWriters, startRelaxedCluster } from "../../../kit/loopback/steps";
 import type { LoopbackCluster, LoopbackClusterOptions, LoopbackInstance } from "../../../kit/process/cluster";
 import { startGroupCluster, testInNamespace } from "../../../kit/process/groupCluster";
+import { getAgentLogin } from "../../../kit/process/podSetup";
+import { openConnection } from "../../../kit/process/query";
 import { buildReleasedPrograms, RELEASE_0_6_0, replaceAgents } from "../../../kit/process/releasedAgents";
 
 const POLL = { timeout: 60_000 };
@@ -79,10 +82,16 @@ test("a restarted agent logs in without the extra connection, and root cannot pa
   expect(await replica.mysqldPid()).toBe(mysqld);
   await expect(runPluginSqlAsRoot(replica, "CREATE DATABASE forbidden")).rejects.toThrow(/ERROR 1290/);
 
-  // Without a majority, the primary fences its mysqld.
-  const primary = await cluster.waitForPrimary();
-  for (const other of cluster.instances) if (other !== primary) await other.kill();
-  await expect.poll(() => runPluginSqlAsRoot(primary, "SELECT 1").catch(String), POLL).toMatch(/ERROR 3032/);
+  // The agent reopens a healthy replica, so each attempt closes it again.
+  const admin = await openConnection({
+    ...getAgentLogin(replica.directory),
+    socketPath: join(replica.directory, "run/admin.sock"),
+  });
+  const tryWhileOffline = async (): Promise<string> => {
+    await admin.query("SET GLOBAL offline_mode=ON");
+    return runPluginSqlAsRoot(replica, "SELECT 1").catch(String);
+  };
+  await expect.poll(tryWhileOffline, POLL).toMatch(/ERROR 3032/);
 }, 300_000);
 
 test("agents that replace those of 0.6.0 on full servers admit root and switch over, without a restart", async () => {
@@ -101,16 +110,12 @@ test("agents that replace those of 0.6.0 on full servers admit root and switch o
   expect(await readFile(primary.logFile, "utf8")).not.toContain("killing mysqld");
 }, 300_000);
 
-testInNamespace(
-  "a full group admits root and switches over without a restart",
-  async () => {
-    const { cluster, primary } = await startGroupCluster({ config: FULL_SERVER_CONFIG });
-    await createFloodAccounts(primary);
-    for (const instance of cluster.instances) {
-      await fillServer(instance);
-      expect(await runPluginSqlAsRoot(instance, "SELECT CURRENT_USER()")).toBe("root@localhost");
-    }
-    await expectCleanSwitchover(cluster);
-  },
-  300_000,
-);
+testInNamespace("a full group admits root and switches over without a restart", async () => {
+  const { cluster, primary } = await startGroupCluster({ config: FULL_SERVER_CONFIG });
+  await createFloodAccounts(primary);
+  for (const instance of cluster.instances) {
+    await fillServer(instance);
+    expect(await runPluginSqlAsRoot(instance, "SELECT CURRENT_USER()")).toBe("root@localhost");
+  }
+  await expectCleanSwitchover(cluster);
+});
