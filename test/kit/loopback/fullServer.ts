@@ -25,7 +25,7 @@ export async function fillServer(target: LoopbackInstance | LoopbackCluster): Pr
 
 /** Runs what `kubectl porpoise sql --as root` runs in the pod, and returns the rows as text. */
 export async function runPluginSqlAsRoot(
-  { directory, name }: LoopbackInstance,
+  { directory, name, supervisor }: LoopbackInstance,
   sql: string,
 ): Promise<string> {
   const secrets = join(directory, "plugin");
@@ -35,11 +35,13 @@ export async function runPluginSqlAsRoot(
   const client = `#!/bin/sh\nexec ${(await resolveMysqlClientCommands()).mysql.join(" ")} "$@"\n`;
   await writeFile(join(secrets, "mysql"), client, { mode: 0o755 });
   const target = { instance: name, role: "primary", pod: name, account: "root" } as const;
-  const [shell = "", ...args] = buildMysqlClientCommand(target, ["-N", "-e", sql]).map((arg) =>
+  const command = buildMysqlClientCommand(target, ["-N", "-e", sql]).map((arg) =>
     arg.replaceAll(POD_PATHS.run, join(directory, "run")).replace(POD_PATHS.secrets, secrets),
   );
   const env = { PATH: `${secrets}:${process.env["PATH"]}` };
-  return (await promisify(execFile)(shell, args, { env })).stdout.trim();
+  // The script looks for the agent's socket in its own network namespace.
+  const args = [`--target=${supervisor?.pid}`, "--net", ...command];
+  return (await promisify(execFile)("nsenter", args, { env })).stdout.trim();
 }
 
 /** Switches over, and checks that no mysqld was killed. Returns the new primary once `ready` members are ready. */
