@@ -119,8 +119,9 @@ async function upgradeAndVerify(): Promise<void> {
     `longest write gap ${gap?.durationMs} ms; admission requests answered: ${admissionResults.expectedCount}`,
   );
   checkOneSwitchover(before, await waitUntilHealthy());
+  const proxiedGap = findLongestWriteGap(proxied.entries(), period);
   await assertNoRowLost([writers, proxied]);
-  checkProxies(rollout, findLongestWriteGap(proxied.entries(), period)?.durationMs);
+  checkProxies(rollout, proxiedGap?.durationMs);
   assert.deepEqual(
     admissionResults.unexpectedResponses,
     [],
