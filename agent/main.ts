@@ -49,6 +49,7 @@ import { openMemberLogs } from "./diagnostics/binlogs/searchLogs";
 import {
   fetchPeerStatus,
   fetchPrimaryAddresses,
+  fetchPrimaryWithdrawals,
   publishThroughPeer,
   requestPeerDrain,
   selectVerificationPeers,
@@ -408,6 +409,7 @@ function assembleAgent(parts: MainDependencies): AgentApiDependencies & { readon
       process.exit(0);
     },
   });
+  mysql.followWithdrawals((after) => fetchPrimaryWithdrawals(peers, topology.member(), after));
   const onIntent = (intent: ClusterIntent): void => applyIntent(intent, topology, parts);
   const switchoverCheck = createSwitchoverCheck({
     findLongTransactions: () => mysql.findLongTransactions(),

@@ -45,6 +45,7 @@ export async function buildMemberMysqlOptions(
     intents.current()?.members.find(({ name }) => name === instance)?.role;
   return {
     memberId: store.durable.memberId,
+    cluster: env.cluster,
     paths: {
       datadir: paths.datadir,
       runDirectory: paths.runDirectory,

@@ -1,4 +1,5 @@
 /** Requests to other agents, apart from the topology's own messages. */
+import { getInstanceName } from "../../api/kinds/names";
 import { DRAIN_PATH, DRAIN_RESPONSE_SCHEMA, type DrainResponse } from "../../api/wire/drain";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import {
@@ -12,7 +13,13 @@ import {
   type ChecksumResponse,
   type ChecksumRequest,
 } from "../../api/wire/verification";
+import {
+  WITHDRAWALS_PATH,
+  WITHDRAWALS_RESPONSE_SCHEMA,
+  type WithdrawalsResponse,
+} from "../../api/wire/withdrawals";
 import type { IntentStore } from "../http/intent";
+import type { MemberSummary } from "../topology/member";
 import type { PeerNetwork } from "../peers";
 import type { EndpointPublishOutcome } from "../routing/publish";
 import { ChecksumUnsupportedError, type ChecksumPeers } from "../diagnostics/verify/compare";
@@ -93,6 +100,25 @@ export async function fetchPrimaryAddresses(
   if (status !== 200 || typeof answer === "string")
     throw new Error(`the agent of ${instance} responded with HTTP ${status}`);
   return answer.addresses;
+}
+
+/** Returns undefined if this member is the primary. @throws Error if no primary responds successfully. */
+export async function fetchPrimaryWithdrawals(
+  peers: PeerNetwork,
+  { id, knownLeaders: [leader] }: Pick<MemberSummary, "id" | "knownLeaders">,
+  after: number,
+): Promise<WithdrawalsResponse | undefined> {
+  if (leader === id) return undefined;
+  if (leader === undefined) throw new Error("no primary is known");
+  const instance = getInstanceName(leader);
+  const path = `${WITHDRAWALS_PATH}?after=${after}`;
+  const { status, body } = await peers.request(instance, { method: "GET", path, timeoutMs: 1_500 });
+  // The agent of 0.6.0 records no withdrawals.
+  if (status === 404) return { isPrimary: true, withdrawals: [] };
+  const answer = parseWireMessageJson(WITHDRAWALS_RESPONSE_SCHEMA, body);
+  if (status !== 200 || typeof answer === "string")
+    throw new Error(`the agent of ${instance} responded with HTTP ${status}`);
+  return answer;
 }
 
 const DRAIN_TIMEOUTS_MS = { GET: 1_000, POST: 7_000 };

@@ -186,6 +186,10 @@ export function createAgentApi(dependencies: AgentApiDependencies): AgentApi {
         ? { status: 400, reason: request }
         : dependencies.sessions.kill(request).catch(toConflictResponse);
     },
+    listWithdrawals: async (after) =>
+      Number.isSafeInteger(after)
+        ? dependencies.mysql.listWithdrawals(after).catch(toConflictResponse)
+        : { status: 400, reason: "the parameter after must be a whole number" },
     accounts: () => dependencies.mysql.getAccountsReport(),
     putAccounts(body) {
       const request = parseAccountsRequest(DESIRED_ACCOUNTS_SCHEMA, body, intents.current()?.clusterId);

@@ -27,6 +27,7 @@ import type { SwitchoverResponse } from "../../api/wire/transfer";
 import { IN_PLACE_REBUILD_PATH } from "../../api/wire/rebuild";
 import type { QuorumRecoveryResult, QuorumRecoveryPlan } from "../../api/wire/recovery";
 import type { InPlaceRestoreResponse } from "../../api/wire/restore";
+import { WITHDRAWALS_PATH, type WithdrawalsResponse } from "../../api/wire/withdrawals";
 import type { EndpointPublishOutcome } from "../routing/publish/conditionalWrite";
 import { MEMBERS_PORT_HEADER } from "../peers";
 import { MAX_PEER_MESSAGE_BYTES } from "../peers/frames";
@@ -76,6 +77,7 @@ export interface AgentApi {
   statementExample(digest: string): Promise<StatementExample | ErrorResponse>;
   listSessions(): Promise<SessionList | ErrorResponse>;
   killSessions(body: unknown): Promise<KillResponse | ErrorResponse>;
+  listWithdrawals(after: number): Promise<WithdrawalsResponse | ErrorResponse>;
   accounts(): AccountsReport;
   putAccounts(body: unknown): AccountsReport | AccountsRequestRejection;
   inspectAccounts(
@@ -146,6 +148,9 @@ export function createAgentApiApp(api: AgentApi, isAgent: AgentIdentityCheck): E
   app.get("/v1/statements/:digest", async (request, response) => {
     send(response, await api.statementExample(request.params.digest));
   });
+  app.get(WITHDRAWALS_PATH, async (request, response) =>
+    send(response, await api.listWithdrawals(Number(request.query["after"]))),
+  );
   app.get("/v1/accounts", (_request, response) => void response.json(api.accounts()));
   app.put("/v1/accounts", express.json({ limit: MAX_ACCOUNTS_SIZE }), (request, response) => {
     send(response, api.putAccounts(request.body));

@@ -3,6 +3,8 @@ import type { AccountsInspection, AccountsInspectionRequest } from "../../api/wi
 import type { AccountsReport } from "../../api/wire/accountsReport";
 import type { SourceClusterIntent, WriterRoleResponse, WriterRoleRequest } from "../../api/wire/site";
 import type { DesiredAccounts } from "../../api/wire/users";
+import type { WithdrawalsResponse } from "../../api/wire/withdrawals";
+import type { FetchWithdrawals } from "../accounts/withdrawal/guard";
 import type { ExplainResult } from "../mysqld/explain";
 import type { UpgradeChecker } from "../mysqld/lifecycle/upgradeCheck";
 import type { SqlRow } from "../mysqld/connections/session";
@@ -87,6 +89,9 @@ export interface DeclaredAccountsPort extends Pick<AuthCacheWarmer, "addPassword
   setDesiredAccounts(desired: DesiredAccounts): string | undefined;
   getAccountsReport(): AccountsReport;
   inspectAccounts(request: AccountsInspectionRequest): Promise<AccountsInspection>;
+  /** @throws Error if mysqld does not respond */
+  listWithdrawals(after: number): Promise<WithdrawalsResponse>;
+  followWithdrawals(fetchFromPrimary: FetchWithdrawals): void;
 }
 
 export interface MysqldProcessControl {

@@ -10,6 +10,7 @@ import type { AccountsReport } from "../../api/wire/accountsReport";
 import type { WriterRoleResponse, WriterRoleRequest } from "../../api/wire/site";
 import { watchMysqldMemory, type MemoryWatcher } from "./health/memory";
 import type { DesiredAccounts } from "../../api/wire/users";
+import type { WithdrawalsResponse } from "../../api/wire/withdrawals";
 import { CORRUPTION_POLL_INTERVAL_MS } from "../mysqld/storage/corruption";
 import { createDiskIo } from "./health/diskIo";
 import { DISK_PROBE_INTERVAL_MS, DiskProbe } from "./health/diskProbe";
@@ -44,6 +45,7 @@ import { watchRemoteRootSessions } from "../accounts/system/rootAccess";
 import { startSystemAccountSync } from "../accounts/system/systemAccounts";
 import type { LeadershipEpoch } from "../topology/member";
 import { DeclaredAccountsReconciler } from "../accounts/users/reconciler";
+import { WITHDRAWAL_POLL_INTERVAL_MS, type FetchWithdrawals } from "../accounts/withdrawal/guard";
 import { AuthCacheWarmer } from "../accounts/users/logins/authCacheWarmer";
 import type { MemberMysqld, SiteIntent, SqlBatchRunner } from "./control";
 import { SUPERVISOR_COMMAND } from "../supervisor/protocol";
@@ -131,6 +133,7 @@ export abstract class ManagedMysqld implements MemberMysqld {
       () => isResponsive() && void this.server.corruption.poll(),
       CORRUPTION_POLL_INTERVAL_MS,
     );
+    pollOnSharedTimer(() => this.pollWithdrawals(), WITHDRAWAL_POLL_INTERVAL_MS);
     const { keyring, limits } = this.server;
     if (keyring) setInterval(() => void keyring.resealIfKeyChanged(), limits.secretPollMs).unref();
     if (keyring) watchTablespaceEncryption(this.server, isResponsive);
@@ -238,6 +241,20 @@ export abstract class ManagedMysqld implements MemberMysqld {
 
   inspectAccounts(request: AccountsInspectionRequest): Promise<AccountsInspection> {
     return this.accounts.inspect(request);
+  }
+
+  async listWithdrawals(after: number): Promise<WithdrawalsResponse> {
+    const isPrimary = this.openTerm() !== undefined;
+    return { isPrimary, withdrawals: isPrimary ? await this.server.withdrawals.list(after) : [] };
+  }
+
+  followWithdrawals(fetchFromPrimary: FetchWithdrawals): void {
+    this.server.withdrawals.fetchFromPrimary = fetchFromPrimary;
+  }
+
+  protected pollWithdrawals(): void {
+    const { executedGtids } = this.getLastObservation();
+    if (executedGtids !== undefined) void this.server.withdrawals.poll(executedGtids);
   }
 
   setRootAccess({ remote }: { readonly remote: boolean }): void {

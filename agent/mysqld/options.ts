@@ -82,6 +82,8 @@ interface Host {
 
 export interface ManagedMysqldOptions {
   readonly memberId: MemberId;
+  /** The name of the MySQLCluster, for commands in messages. */
+  readonly cluster?: string;
   readonly paths: MysqlPaths;
   readonly command: readonly string[];
   readonly serverId: number;

@@ -15,6 +15,7 @@ import type { CloneProgress } from "./storage/cloneProgress";
 import { renderMyCnf, getMysqldTmpdir } from "./config/config";
 import { filterUserMyCnf } from "./config/filterUserConfig";
 import type { MemberStatus, TablespaceEncryption } from "../../api/wire/memberStatus";
+import { WithdrawalGuard } from "../accounts/withdrawal/guard";
 import { SwitchoverLoginHold } from "./clients/heldLogins";
 import { SESSION_IDLE_TIMEOUT_MS, PERSISTENT_SESSIONS_BY_ROLE } from "./connections/ownConnections";
 import { OomKillDetector } from "./lifecycle/oomKills";
@@ -61,6 +62,12 @@ export class MysqldServer {
   readonly corruption: CorruptionMonitor;
   readonly auditExclusions = new AuditExcludedLogins();
   readonly loginHold = new SwitchoverLoginHold(() => this.session("open"));
+  readonly withdrawals = new WithdrawalGuard({
+    session: () => this.session("withdrawals"),
+    stateFile: () => join(this.options.paths.runDirectory, "withdrawals.json"),
+    changeInitConnect: (change) => this.loginHold.withHoldSuspended(change),
+    log: (text, fields) => this.options.log(text, fields),
+  });
   /** -1 if this agent has not armed the current mysqld. */
   requiredAcks = -1;
   /**

@@ -4,7 +4,13 @@
  */
 import { listGrants, type MySQLUserGrant } from "../kinds/mysqluser";
 import { ALL_PRIVILEGES, DATABASE_PRIVILEGES, normalisePrivilegeName, USAGE } from "./privilegeNames";
-import { ACCOUNT_DATABASES, GLOBAL_SCOPE, scopeTouchesDatabase } from "./scopes";
+import {
+  ACCOUNT_DATABASES,
+  getScopeDatabase,
+  GLOBAL_SCOPE,
+  scopeCoversDatabase,
+  scopeTouchesDatabase,
+} from "./scopes";
 
 /**
  * SUPER and the privileges that it was split into can bypass or disable super_read_only or offline_mode, or
@@ -34,6 +40,12 @@ const READ_PRIVILEGES = [USAGE, "SELECT", "SHOW VIEW"];
 const MONITORING_PRIVILEGES = [USAGE, "PROCESS", "REPLICATION CLIENT", "SHOW DATABASES"];
 /** Anyone who can write to these databases can make administrators run their views and routines. */
 const DIAGNOSTIC_DATABASES = ["sys", "performance_schema"];
+
+/** `scope` is in GRANT syntax. */
+export const reachesSystemDatabases = (scope: string): boolean =>
+  [...ACCOUNT_DATABASES, ...DIAGNOSTIC_DATABASES].some(
+    (name) => scopeCoversDatabase(scope, name) || getScopeDatabase(scope) === name,
+  );
 
 const hasOnly = ({ preset, privileges = [] }: MySQLUserGrant, allowed: readonly string[]): boolean =>
   preset === undefined && privileges.every((name) => allowed.includes(normalisePrivilegeName(name)));

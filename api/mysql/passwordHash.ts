@@ -16,6 +16,9 @@ const ROUNDS = 5_000;
 const SALT_LENGTH = 20;
 const ALPHABET = "./0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 
+/** A well-formed hash that no password has. The last character of a real digest encodes only four bits. */
+export const UNUSABLE_PASSWORD_HASH = `${PREFIX}${"NoPasswordMatchesThisHash".padEnd(SALT_LENGTH + 43, "z")}`;
+
 /** `$A$005$`, salt and digest: what follows `AS` in CREATE USER. */
 export function hashMysqlPassword(password: string): string {
   const salt = Array.from({ length: SALT_LENGTH }, () => ALPHABET[randomInt(2, ALPHABET.length)]).join("");

@@ -40,6 +40,25 @@ export const formatExactDatabaseScope = (name: string): string =>
 export const extractDatabasePattern = (scope: string): string | undefined =>
   scope.endsWith("`.*") ? scope.slice(1, -3).replaceAll("``", "`") : undefined;
 
+/** `scope` is in GRANT syntax. Returns undefined unless it is a table. */
+export function parseTableScope(
+  scope: string,
+): { readonly database: string; readonly table: string } | undefined {
+  const [, database, table] = /^`((?:[^`]|``)*)`\.`((?:[^`]|``)*)`$/.exec(scope) ?? [];
+  if (database === undefined || table === undefined) return undefined;
+  return { database: database.replaceAll("``", "`"), table: table.replaceAll("``", "`") };
+}
+
+/** Returns the one database that a scope in GRANT syntax lies in, or undefined if it can match several. */
+export function getScopeDatabase(scope: string): string | undefined {
+  const pattern = extractDatabasePattern(scope);
+  if (pattern === undefined) return parseTableScope(scope)?.database;
+  return /(^|[^\\])%/.test(pattern) ? undefined : pattern.replace(/\\([_%\\])/g, "$1");
+}
+
+/** Converts a scope in GRANT syntax to the notation of the spec, for example shop.*. */
+export const formatDeclaredScope = (scope: string): string => scope.replace(/`|\\(?=_)/g, "");
+
 /**
  * Converts a name as MySQL does with lower_case_table_names. It maps each character to exactly one, so İ
  * becomes i and a final Σ becomes σ.
@@ -70,6 +89,6 @@ export function scopeContainsScope(scope: string, other: string): boolean {
   if (scope === GLOBAL_SCOPE || scope === other) return true;
   const [wide, narrow] = [extractDatabasePattern(scope), extractDatabasePattern(other)];
   if (wide === undefined || other === GLOBAL_SCOPE) return false;
-  const database = other.slice(1, other.indexOf("`.`")).replaceAll("``", "`");
+  const database = parseTableScope(other)?.database ?? "";
   return narrow === undefined ? matchesLikePattern(wide, database) : likePatternIncludes(wide, narrow);
 }

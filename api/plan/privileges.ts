@@ -13,7 +13,13 @@ import {
   TABLE_PRIVILEGES,
   USAGE,
 } from "../mysql/privilegeNames";
-import { scopeContainsScope, parseGrantScope, GLOBAL_SCOPE, type GrantScope } from "../mysql/scopes";
+import {
+  formatDeclaredScope,
+  scopeContainsScope,
+  parseGrantScope,
+  GLOBAL_SCOPE,
+  type GrantScope,
+} from "../mysql/scopes";
 
 export interface ResolvedPrivileges {
   readonly privileges: PrivilegesByScope;
@@ -63,7 +69,7 @@ export function listRevokedPrivileges(
   const dynamic = [...held.dynamicPrivileges.keys()].filter((name) => !granted.dynamicPrivileges.has(name));
   return [...lost, { grantScope: GLOBAL_SCOPE, names: dynamic }]
     .filter(({ names }) => names.length > 0)
-    .map(({ grantScope, names }) => ({ grantScope: grantScope.replace(/`|\\(?=_)/g, ""), names }));
+    .map(({ grantScope, names }) => ({ grantScope: formatDeclaredScope(grantScope), names }));
 }
 
 function collectPrivileges(grants: readonly DesiredGrant[], literal: boolean): ResolvedPrivileges {

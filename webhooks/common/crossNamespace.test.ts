@@ -37,7 +37,12 @@ const PRIVILEGED_REQUESTS: { kind?: string; spec: object; expected: string }[] =
   { spec: preset("*.*", "admin"), expected: scope("*.*") },
   { spec: preset("*.*", "readOnly"), expected: scope("*.*") },
   { spec: grant("*.*", "PROCESS", "CREATE USER"), expected: scope("*.*") },
+  {
+    spec: { grants: [{ scope: "*.*", preset: "monitor", grantOption: true }] },
+    expected: buildDenial("grants[0].scope", "*.*", "Remove grantOption"),
+  },
   { spec: preset("%.*", "readOnly"), expected: scope("%.*") },
+  { spec: preset("porpoİse.*", "readOnly"), expected: scope("porpoİse.*") },
   { spec: preset("mysql.user", "readOnly"), expected: scope("mysql.user") },
   { spec: grant("s%.*", "CREATE VIEW"), expected: scope("s%.*") },
   {
@@ -64,7 +69,7 @@ describe.each(PRIVILEGED_REQUESTS)("$expected", ({ kind = "MySQLUser", spec, exp
     expect(await review(admitted, home)).toEqual([]);
   });
 
-  test("is kept by an object that already has it, even when other fields change", async () => {
+  test("does not block an edit of other fields, and is rejected at revalidation unless it is a past adoption", async () => {
     expect(
       await review(admitted, buildTenantResource(kind, { ...spec, deletionPolicy: "retain" }), next),
     ).toEqual([]);
@@ -73,7 +78,7 @@ describe.each(PRIVILEGED_REQUESTS)("$expected", ({ kind = "MySQLUser", spec, exp
       metadata: { ...next.metadata, resourceVersion: "7" },
       status,
     });
-    expect(await review(admitted, stored)).toEqual([]);
+    expect(await review(admitted, stored)).toEqual("adopt" in spec ? [] : [expected]);
     expect(await review(admitted, { ...stored, status: { phase: "Pending" } })).toEqual([expected]);
   });
 

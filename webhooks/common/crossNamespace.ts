@@ -5,8 +5,8 @@ import type { AdmissionRule } from "./admission";
 import type { ReferencedClusterFacts } from "./cluster";
 
 /**
- * `isApplied` reports whether a stored object has already taken effect. Such an object keeps access that
- * predates this rule: admission rejects additions, and the controller continues to reconcile it.
+ * `isApplied` reports whether a stored object has already taken effect. Its adoption is then complete, and no
+ * longer needs a trusted namespace.
  */
 export function createCrossNamespaceRule<
   T extends PorpoiseResource<string, ClusterRef>,
@@ -17,8 +17,9 @@ export function createCrossNamespaceRule<
 ): AdmissionRule<T, F> {
   return ({ next, previous, facts }) => {
     const isStored = next.metadata.resourceVersion !== undefined;
-    if (previous === undefined && isStored && isApplied(next)) return [];
-    return checkCrossNamespaceRequests(next, listRequests(next), {
+    const hasAdopted = previous === undefined && isStored && isApplied(next);
+    const requests = listRequests(next).filter(({ action }) => !hasAdopted || action !== "adopt");
+    return checkCrossNamespaceRequests(next, requests, {
       cluster: facts.cluster,
       ...(previous && { previousRequests: listRequests(previous) }),
       isNew: previous === undefined,

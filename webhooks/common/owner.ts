@@ -11,6 +11,7 @@ interface OwnershipInput<T> {
   /** Other resources that refer to the same cluster. */
   readonly siblings: readonly T[];
   readonly listClaims: Claims<T>;
+  readonly remedy?: string;
 }
 
 /**
@@ -23,6 +24,7 @@ export function validateSingleOwner<T extends PorpoiseResource<string, { readonl
   previous,
   siblings,
   listClaims,
+  remedy = "Edit that resource instead.",
 }: OwnershipInput<T>): ValidationProblem[] {
   const previousClaims = previous === undefined ? [] : listClaims(previous);
   for (const claim of listClaims(next).filter((one) => !previousClaims.includes(one))) {
@@ -31,7 +33,7 @@ export function validateSingleOwner<T extends PorpoiseResource<string, { readonl
     );
     if (owner === undefined) continue;
     const problem = `${claim} in cluster ${next.spec.cluster} is already managed by ${owner.kind} ${formatNamespacedName(owner)}`;
-    return [rejectField(["spec", "name"], problem, { remedy: "Edit that resource instead." })];
+    return [rejectField(["spec", "name"], problem, { remedy })];
   }
   return [];
 }

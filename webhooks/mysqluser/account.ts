@@ -1,4 +1,5 @@
 import { MySQLUserDefaults } from "../../api/generated/mysqluser";
+import { findAccessDenial } from "../../api/kinds/access";
 import { getAccountName, type MySQLUser } from "../../api/kinds/mysqluser";
 import { createAdvice, rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
 import { isReservedAccount } from "../../api/kinds/reservedNames";
@@ -21,14 +22,28 @@ export function rejectReservedAccountNames({
     );
 }
 
-/** Only one MySQLUser may manage each combination of name and host. */
+/**
+ * Only one MySQLUser may manage each combination of name and host. Accounts with the same name share their
+ * database privileges, so a tenant's name must also differ from those in all other namespaces.
+ */
 export function validateAccountOwnership({
   next,
   previous,
   facts,
 }: AdmissionChange<MySQLUser, UserAdmissionFacts>): ValidationProblem[] {
-  const { siblings = [] } = facts;
-  return validateSingleOwner({ next, ...(previous && { previous }), siblings, listClaims: listUserAccounts });
+  const { siblings = [], cluster } = facts;
+  const change = { next, ...(previous && { previous }) };
+  const conflicts = validateSingleOwner({ ...change, siblings, listClaims: listUserAccounts });
+  if (conflicts.length > 0 || !cluster) return conflicts;
+  const isTenant = (user: MySQLUser): boolean => findAccessDenial(user, "grantRole", cluster) !== undefined;
+  return validateSingleOwner({
+    ...change,
+    siblings: siblings.filter(
+      (one) => one.metadata.namespace !== next.metadata.namespace && (isTenant(one) || isTenant(next)),
+    ),
+    listClaims: (user) => [`the user name ${getAccountName(user)}`],
+    remedy: "Choose another name.",
+  });
 }
 
 export function warnHostsBehindProxy({

@@ -25,17 +25,13 @@ import { describeUserChange, describeUserDeletion } from "./plan";
 import { warnIneffectiveGrants } from "./grantAdvice";
 import { warnUnmatchableHosts } from "./hosts";
 
-/** During an upgrade, an earlier webhook can admit a quoted scope without recognising its database. */
-const keepsEarlierAccess = (user: MySQLUser): boolean =>
-  hasCreatedAccount(user) && !(user.spec.grants ?? []).some(({ scope }) => scope.includes("`"));
-
 /** Messages are shown in this order. */
 export const USER_ADMISSION_RULES: readonly AdmissionRule<MySQLUser, UserAdmissionFacts>[] = [
   validateNamespaceAllowed,
   rejectReservedAccountNames,
   validateAccountOwnership,
   validateGrants,
-  createCrossNamespaceRule(listPrivilegedUserRequests, keepsEarlierAccess),
+  createCrossNamespaceRule(listPrivilegedUserRequests, hasCreatedAccount),
   warnMissingCluster,
   warnHostsBehindProxy,
 ];

@@ -144,7 +144,9 @@ describe("account ownership", () => {
     const after = user({ name: "api", hosts: ["10.1.%", "%"] });
     expect(await admit(after, { previous: before, reader: withApi })).toEqual([text]);
     const locked = user({ name: "api", locked: true });
-    expect(await admit(locked, { previous: user({ name: "api" }), reader: withApi })).toEqual([]);
+    expect(await admit(locked, { previous: user({ name: "api" }), reader: withApi })).toEqual([
+      "plan: revoke: the logins and sessions of api@%, by locking it",
+    ]);
   });
 
   test("gives the account to the older resource when the controller revalidates", async () => {

@@ -16,13 +16,19 @@ export function describeUserChange({
   const roles = (previous.spec.roles ?? []).filter((role) => !next.spec.roles?.includes(role));
   const lost = listRevokedPrivileges(listGrants(previous.spec), listGrants(next.spec));
   return [
+    ...(next.spec.locked && !previous.spec.locked ? [describeLock(next)] : []),
     ...(hosts.length > 0 ? [`delete: account ${hosts.join(", ")} in MySQL`] : []),
     ...lost.map(({ grantScope, names }) => `revoke: ${names.join(", ")} on ${grantScope}`),
     ...(roles.length > 0 ? [`revoke: role ${roles.join(", ")}`] : []),
   ].map((text) => createPlanEntry([], text));
 }
 
+const describeLock = (user: MySQLUser): string =>
+  `revoke: the logins and sessions of ${listUserAccounts(user).join(", ")}, by locking it`;
+
 export function describeUserDeletion(user: MySQLUser): ValidationProblem[] {
+  if (user.spec.deletionPolicy === "lock" && user.spec.ensure !== "absent")
+    return [createPlanEntry([], describeLock(user))];
   if (user.spec.deletionPolicy !== "retain") return describeDroppedAccounts(user);
   return [
     createPlanEntry([], `delete: only this resource; MySQL keeps ${listUserAccounts(user).join(", ")}`),

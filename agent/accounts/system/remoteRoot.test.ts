@@ -1,9 +1,9 @@
 /** `spec.rootAccess` never touches accounts that Porpoise did not create. */
 import { expect, test } from "vitest";
+import { matchesAccountHost } from "../hosts";
 import {
   decideRemoteRoot,
   findOrphanedRemoteSessions,
-  matchesAccountHost,
   buildRemoteRootStatements,
   buildDropOrLockAccountSql,
 } from "./remoteRoot";

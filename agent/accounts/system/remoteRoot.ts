@@ -3,9 +3,9 @@
  * `root@'%'`. Users and dumps also create accounts of that name, so an attribute marks the one that Porpoise
  * manages. No other is ever changed, dropped or disconnected.
  */
-import { BlockList, isIP } from "node:net";
+import { isIP } from "node:net";
 import { quoteAccount, quoteString } from "../../../api/mysql/quote";
-import { matchesLikePattern } from "../../../api/mysql/like";
+import { matchesAccountHost } from "../hosts";
 import { IS_REMOTE_ROOT_SQL, REMOTE_ROOT_ATTRIBUTE } from "../../../api/mysql/initialData";
 import { SECRET_ACCOUNT_POLICIES } from "../../mysqld/credentials/accountPolicies";
 import type { MysqlCredentials } from "../../mysqld/options";
@@ -111,27 +111,3 @@ export function findOrphanedRemoteSessions(
       one.user === user && isIP(one.host) !== 0 && !hosts.some((host) => matchesAccountHost(host, one.host)),
   );
 }
-
-/** Matches as mysqld does without name resolution: by address, by % and _ wildcards, or by netmask. */
-export function matchesAccountHost(host: string, address: string): boolean {
-  const [net = "", mask] = host.split("/");
-  if (mask !== undefined) return isInSubnet(net, mask, address);
-  return matchesLikePattern(host.toLowerCase(), address.toLowerCase());
-}
-
-/**
- * `mask` is like 255.255.0.0 or 16. An invalid mask matches everything, so that it causes no disconnections.
- */
-function isInSubnet(net: string, mask: string, address: string): boolean {
-  const bits = isIP(mask) === 4 ? countMaskBits(mask) : Number(mask);
-  const [family, own] = [isIP(net), isIP(address)];
-  if (family === 0 || !(bits >= 0 && bits <= (family === 6 ? 128 : 32))) return true;
-  if (family !== own) return false;
-  const list = new BlockList();
-  const type = family === 6 ? "ipv6" : "ipv4";
-  list.addSubnet(net, bits, type);
-  return list.check(address, type);
-}
-
-const countMaskBits = (mask: string): number =>
-  mask.split(".").reduce((sum, byte) => sum + Number(byte).toString(2).replaceAll("0", "").length, 0);

@@ -1,14 +1,12 @@
-/**
- * Plans the statements that bring an account to its desired state, each with a description. Grants come
- * before revocations, so that an application is not denied access in between.
- */
+/** Plans the statements that bring an account to its desired state, each with a description. */
 import { quoteAccount, quoteString } from "../../../api/mysql/quote";
-import type { PrivilegesByScope } from "../../../api/mysql/overlappingGrants";
-import { GRANT_OPTION } from "../../../api/mysql/privilegeNames";
-import { scopeCoversDatabase, GLOBAL_SCOPE } from "../../../api/mysql/scopes";
 import type { DeclaredStateChange } from "./change";
+import { planPrivilegeChanges } from "./privilegeChanges";
 import {
   ACCOUNT_OWNER_ATTRIBUTE,
+  CLOSED_ATTRIBUTE,
+  COMPROMISED_ATTRIBUTE,
+  COMPROMISED_HASHES_ATTRIBUTE,
   SEALED_LOGIN_ATTRIBUTE,
   type MysqlAccountState,
   type ExistingMysqlAccount,
@@ -20,8 +18,8 @@ const buildIdentifiedClause = (hash: string): string =>
 
 /** Covers every property except the password, privileges and roles. */
 function buildOptionClauses(
-  { tls, limits, locked, passwordOptions, sealedLogin }: MysqlAccountState,
-  owner: string,
+  { tls, limits, locked, passwordOptions }: MysqlAccountState,
+  attributes: object,
 ): string {
   const require = { "": "NONE", ANY: "SSL", X509: "X509" }[tls] ?? `SUBJECT ${quoteString(tls)}`;
   return [
@@ -30,9 +28,13 @@ function buildOptionClauses(
     `MAX_CONNECTIONS_PER_HOUR ${limits.connectionsPerHour} MAX_USER_CONNECTIONS ${limits.connections}`,
     buildPasswordOptionsClause(passwordOptions),
     `ACCOUNT ${locked ? "LOCK" : "UNLOCK"}`,
-    `ATTRIBUTE ${quoteString(JSON.stringify({ [ACCOUNT_OWNER_ATTRIBUTE]: owner, [SEALED_LOGIN_ATTRIBUTE]: sealedLogin }))}`,
+    buildAttributeClause(attributes),
   ].join(" ");
 }
+
+/** MySQL merges the attributes into the existing ones, and removes those that are null. */
+const buildAttributeClause = (attributes: object): string =>
+  `ATTRIBUTE ${quoteString(JSON.stringify(attributes))}`;
 
 export function planAccountCreation(
   desired: MysqlAccountState,
@@ -40,15 +42,19 @@ export function planAccountCreation(
 ): readonly DeclaredStateChange[] {
   const account = quoteAccount(desired.user, desired.host);
   const [first = "", second] = desired.hashes;
-  const created = `CREATE USER ${account} ${buildIdentifiedClause(second ?? first)} ${buildOptionClauses(desired, owner)}`;
+  const attributes = {
+    [ACCOUNT_OWNER_ATTRIBUTE]: owner,
+    [SEALED_LOGIN_ATTRIBUTE]: desired.sealedLogin,
+    [COMPROMISED_ATTRIBUTE]: desired.compromisedAt,
+  };
+  const created = `CREATE USER ${account} ${buildIdentifiedClause(second ?? first)} ${buildOptionClauses(desired, attributes)}`;
   const both = `ALTER USER ${account} ${buildIdentifiedClause(first)} RETAIN CURRENT PASSWORD`;
   return [
     ...[created, ...(second === undefined ? [] : [both])].map((sql) => ({
       sql,
       description: `${account} created`,
     })),
-    ...planGrants(account, desired, NO_GRANTS),
-    ...planRoleChanges(account, desired, NO_GRANTS),
+    ...planPrivilegeChanges(desired),
   ];
 }
 
@@ -58,15 +64,66 @@ export function planAccountUpdate(
   owner: string,
 ): readonly DeclaredStateChange[] {
   const account = quoteAccount(desired.user, desired.host);
-  const hasOptions = hasSameOptions(desired, actual) && actual.owner === owner;
-  const sql = `ALTER USER ${account} ${buildOptionClauses(desired, owner)}`;
   return [
     ...planPasswordChanges(account, desired.hashes, actual.hashes),
-    ...(hasOptions ? [] : [{ sql, description: `account options of ${account} updated` }]),
+    ...(hasSameOptions(desired, actual) && actual.owner === owner
+      ? []
+      : [planOptions(desired, actual, owner)]),
+    ...planCompromise(desired.compromisedAt, actual),
     ...planSealedLogin(account, desired, actual),
-    ...planGrants(account, desired, actual),
-    ...planRevocations(account, desired, actual),
-    ...planRoleChanges(account, desired, actual),
+    ...planPrivilegeChanges(desired, actual),
+  ];
+}
+
+/** From the weakest requirement to the strictest. A specific certificate is stricter than all of these. */
+const TLS_REQUIREMENTS = ["", "ANY", "X509"];
+
+function isStricterTls(desired: string, actual: string): boolean {
+  const [wanted = 0, present = 0] = [desired, actual].map((tls) => TLS_REQUIREMENTS.indexOf(tls));
+  return wanted < 0 ? desired !== actual : present >= 0 && wanted > present;
+}
+
+function planOptions(
+  desired: MysqlAccountState,
+  actual: ExistingMysqlAccount,
+  owner: string,
+): DeclaredStateChange {
+  const { user, host, isClosed = false } = desired;
+  const account = quoteAccount(user, host);
+  const attributes = {
+    [ACCOUNT_OWNER_ATTRIBUTE]: owner,
+    [SEALED_LOGIN_ATTRIBUTE]: isClosed ? null : desired.sealedLogin,
+    [CLOSED_ATTRIBUTE]: isClosed || null,
+  };
+  const isWithdrawn = (desired.locked && !actual.locked) || isStricterTls(desired.tls, actual.tls);
+  return {
+    sql: `ALTER USER ${account} ${buildOptionClauses(desired, attributes)}`,
+    description: isClosed ? `${account} closed` : `account options of ${account} updated`,
+    withdraws: isWithdrawn ? { user, host, withGrantees: false } : undefined,
+  };
+}
+
+/**
+ * Ends the account's sessions once for each compromise. It must follow the password changes. Given the hashes that
+ * stay, the account also records the others, so that a stale Secret cannot set those passwords again.
+ */
+export function planCompromise(
+  compromisedAt: string | undefined,
+  { user, host, hashes, compromisedAt: recorded }: ExistingMysqlAccount,
+  keptHashes?: readonly string[],
+): DeclaredStateChange[] {
+  if (compromisedAt === undefined || compromisedAt === recorded) return [];
+  if (Date.parse(compromisedAt) < Date.parse(recorded ?? "")) return [];
+  const account = quoteAccount(user, host);
+  const withdrawn = keptHashes && hashes.filter((hash) => !keptHashes.includes(hash));
+  const attributes = { [COMPROMISED_ATTRIBUTE]: compromisedAt, [COMPROMISED_HASHES_ATTRIBUTE]: withdrawn };
+  return [
+    {
+      sql: `ALTER USER ${account} ${buildAttributeClause(attributes)}`,
+      description: `sessions of ${account} ended`,
+      withdraws: { user, host, withGrantees: false },
+      setsPassword: true,
+    },
   ];
 }
 
@@ -77,25 +134,15 @@ function planSealedLogin(
   actual: MysqlAccountState,
 ): DeclaredStateChange[] {
   if (sealedLogin === undefined || sealedLogin === actual.sealedLogin) return [];
-  const attribute = quoteString(JSON.stringify({ [SEALED_LOGIN_ATTRIBUTE]: sealedLogin }));
-  const sql = `ALTER USER ${account} ATTRIBUTE ${attribute}`;
+  const sql = `ALTER USER ${account} ${buildAttributeClause({ [SEALED_LOGIN_ATTRIBUTE]: sealedLogin })}`;
   return [{ sql, description: `login of ${account} stored for replica clusters` }];
 }
 
-type AccountGrants = Pick<MysqlAccountState, "privileges" | "dynamicPrivileges" | "roles" | "defaultRoles">;
-
-const NO_GRANTS: AccountGrants = {
-  privileges: new Map(),
-  dynamicPrivileges: new Map(),
-  roles: new Set(),
-  defaultRoles: new Set(),
-};
-
 function hasSameOptions(desired: MysqlAccountState, actual: MysqlAccountState): boolean {
-  const own = ({ tls, limits, locked }: MysqlAccountState): string => {
+  const own = ({ tls, limits, locked, isClosed = false }: MysqlAccountState): string => {
     const { connections, queriesPerHour, updatesPerHour, connectionsPerHour } = limits;
     const each = [connections, queriesPerHour, updatesPerHour, connectionsPerHour];
-    return JSON.stringify([tls, each, locked]);
+    return JSON.stringify([tls, each, locked, isClosed]);
   };
   return (
     own(desired) === own(actual) && arePasswordOptionsEqual(desired.passwordOptions, actual.passwordOptions)
@@ -122,109 +169,5 @@ export function planPasswordChanges(
     if (second === current) return [add(first)];
     return first === current ? [add(second), add(first)] : [set(second), add(first)];
   };
-  return statements().map((sql) => ({ sql, description: `password of ${account} set` }));
-}
-
-function planGrants(
-  account: string,
-  desired: MysqlAccountState,
-  actual: AccountGrants,
-): DeclaredStateChange[] {
-  const missing = subtractPrivileges(desired.privileges, actual.privileges).map(([scope, names]) => {
-    const own = names.filter((name) => name !== GRANT_OPTION);
-    const option = own.length < names.length ? " WITH GRANT OPTION" : "";
-    const sql = `GRANT ${own.join(", ") || "USAGE"} ON ${scope} TO ${account}${option}`;
-    return { sql, description: `${names.join(", ")} on ${scope} granted to ${account}` };
-  });
-  const dynamic = [...desired.dynamicPrivileges].filter(
-    ([name, option]) => actual.dynamicPrivileges.get(name) !== option,
-  );
-  return [...missing, ...[true, false].flatMap((option) => planDynamicGrants(account, dynamic, option))];
-}
-
-function planDynamicGrants(
-  account: string,
-  missing: readonly (readonly [string, boolean])[],
-  option: boolean,
-): DeclaredStateChange[] {
-  const names = missing.flatMap(([name, wants]) => (wants === option ? [name] : [])).join(", ");
-  if (names === "") return [];
-  const sql = `GRANT ${names} ON ${GLOBAL_SCOPE} TO ${account}${option ? " WITH GRANT OPTION" : ""}`;
-  return [{ sql, description: `${names} granted to ${account}` }];
-}
-
-function planRevocations(
-  account: string,
-  desired: MysqlAccountState,
-  actual: ExistingMysqlAccount,
-): DeclaredStateChange[] {
-  const surplus = subtractPrivileges(actual.privileges, desired.privileges);
-  // A privilege that must lose its grant option is revoked and granted again, because GRANT alone keeps the
-  // option.
-  const dynamic = [...actual.dynamicPrivileges].filter(([name, option]) => {
-    const wants = desired.dynamicPrivileges.get(name);
-    return wants === undefined || (option && !wants);
-  });
-  const regranted = dynamic.flatMap(([name]) =>
-    desired.dynamicPrivileges.has(name) ? [[name, false] as const] : [],
-  );
-  return [
-    // These must precede REVOKE GRANT OPTION. MySQL 9.7.4 removes the option from dynamic privileges only in
-    // its tables, and privileges that are revoked afterwards stay in effect.
-    ...dynamic.map(([name]) => ({
-      sql: `REVOKE ${name} ON ${GLOBAL_SCOPE} FROM ${account}`,
-      description: `${name} revoked from ${account}`,
-    })),
-    ...planDynamicGrants(account, regranted, false),
-    ...[...surplus, ...findSurplusRoutineGrants(desired, actual)].map(([scope, names]) => ({
-      sql: `REVOKE ${names.join(", ")} ON ${scope} FROM ${account}`,
-      description: `${names.join(", ")} on ${scope} revoked from ${account}`,
-    })),
-  ];
-}
-
-/** Keeps the privileges that MySQL automatically grants to the creator of a routine. */
-function findSurplusRoutineGrants(
-  desired: MysqlAccountState,
-  { routines }: ExistingMysqlAccount,
-): [string, string[]][] {
-  const canCreateRoutines = (database: string): boolean =>
-    [...desired.privileges].some(
-      ([scope, names]) => names.has("CREATE ROUTINE") && scopeCoversDatabase(scope, database),
-    );
-  return routines
-    .filter(({ database }) => !canCreateRoutines(database))
-    .map(({ scope, privileges }) => [scope, [...privileges]]);
-}
-
-function subtractPrivileges(a: PrivilegesByScope, b: PrivilegesByScope): [string, string[]][] {
-  return [...a].flatMap(([scope, names]) => {
-    const more = [...names].filter((name) => b.get(scope)?.has(name) !== true);
-    return more.length === 0 ? [] : [[scope, more]];
-  });
-}
-
-function planRoleChanges(
-  account: string,
-  desired: MysqlAccountState,
-  actual: AccountGrants,
-): DeclaredStateChange[] {
-  const missing = [...desired.roles].filter((role) => !actual.roles.has(role));
-  const surplus = [...actual.roles].filter((role) => !desired.roles.has(role));
-  const isActive =
-    desired.defaultRoles.size === actual.defaultRoles.size &&
-    [...desired.defaultRoles].every((role) => actual.defaultRoles.has(role));
-  const active = [...desired.defaultRoles].join(", ") || "NONE";
-  const sql = `ALTER USER ${account} DEFAULT ROLE ${active}`;
-  return [
-    ...missing.map((role) => ({
-      sql: `GRANT ${role} TO ${account}`,
-      description: `role ${role} granted to ${account}`,
-    })),
-    ...surplus.map((role) => ({
-      sql: `REVOKE ${role} FROM ${account}`,
-      description: `role ${role} revoked from ${account}`,
-    })),
-    ...(isActive ? [] : [{ sql, description: `default roles of ${account} set` }]),
-  ];
+  return statements().map((sql) => ({ sql, description: `password of ${account} set`, setsPassword: true }));
 }

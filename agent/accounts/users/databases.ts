@@ -6,9 +6,9 @@ import { normaliseCharsetName } from "../../../api/mysql/characterSets";
 import { quoteIdentifier, quoteString, quoteStringList } from "../../../api/mysql/quote";
 import type { AccountHandover, DesiredDatabase } from "../../../api/wire/users";
 import { isReservedDatabase } from "../../../api/kinds/reservedNames";
+import { foldNameCase } from "../../../api/mysql/scopes";
 import type { SqlRow } from "../../mysqld/connections/session";
-import type { DeclaredStateChange } from "./change";
-import type { DeclaredResourcePlan } from "./decide";
+import type { DeclaredResourcePlan, DeclaredStateChange } from "./change";
 import { isOwnedBy } from "./ownership";
 
 /** The table is created when the first database is declared, so older clusters do not have it. */
@@ -26,6 +26,13 @@ export interface ExistingDatabases {
   readonly databases: ReadonlyMap<string, ExistingDatabase>;
   readonly owners: ReadonlyMap<string, string>;
 }
+
+/** With lower_case_table_names, MySQL stores a database under its lower-case name. */
+export const withStoredNames = (
+  databases: readonly DesiredDatabase[],
+  { foldsNames = false }: { readonly foldsNames?: boolean },
+): readonly DesiredDatabase[] =>
+  foldsNames ? databases.map((one) => ({ ...one, name: foldNameCase(one.name) })) : databases;
 
 /** `names` must not be empty. */
 export function buildSelectDatabasesSql(names: readonly string[]): readonly string[] {
@@ -64,31 +71,24 @@ export function planDatabaseChanges(
   handover?: AccountHandover,
 ): DeclaredResourcePlan {
   const { owner, name, present, adopt } = desired;
-  const decision = { owner, shouldBeAbsent: !present };
+  const database = found.databases.get(name);
+  const decision = { owner, shouldBeAbsent: !present, ...(database && { existingDatabase: name }) };
   if (isReservedDatabase(name))
     return {
       ...decision,
       changes: [],
       problem: `The database name ${name} is reserved. Choose another name.`,
     };
-  const database = found.databases.get(name);
   const recordedOwner = found.owners.get(name);
   const hasOtherOwner = recordedOwner !== undefined && recordedOwner !== owner && owners.has(recordedOwner);
   const isOwn = isOwnedBy(recordedOwner, desired, handover) || (adopt && !hasOtherOwner);
-  if (database !== undefined && !isOwn) {
+  if (database === undefined ? present && hasOtherOwner : !isOwn) {
     const problem = hasOtherOwner
       ? `Database ${name} belongs to MySQLDatabase ${recordedOwner}.`
       : `Database ${name} already exists in MySQL and was not created by this MySQLDatabase. Set spec.adopt: true to adopt it.`;
     return { ...decision, changes: [], problem };
   }
-  if (!present)
-    return {
-      ...decision,
-      changes: planRemoval(name, {
-        exists: database !== undefined,
-        isOwnerRecorded: recordedOwner === owner,
-      }),
-    };
+  if (!present) return { ...decision, changes: planRemoval(name, database, recordedOwner === owner) };
   // Record the owner first, so that a failure cannot leave a database without one.
   const ownerChanges =
     recordedOwner === owner
@@ -105,15 +105,15 @@ const buildRecordOwnerSql = (name: string, owner: string): string =>
 
 function planRemoval(
   name: string,
-  { exists, isOwnerRecorded }: { readonly exists: boolean; readonly isOwnerRecorded: boolean },
+  database: ExistingDatabase | undefined,
+  isOwnerRecorded: boolean,
 ): DeclaredStateChange[] {
   const forget = `DELETE FROM porpoise.declared_database WHERE name = ${quoteString(name)}`;
   return [
     // A read-only database cannot be dropped.
-    ...(exists
-      ? [`ALTER DATABASE ${quoteIdentifier(name)} READ ONLY = 0`, `DROP DATABASE ${quoteIdentifier(name)}`]
-      : []),
-    ...(exists || isOwnerRecorded ? [forget] : []),
+    ...(database?.readOnly ? [setReadOnly(name, false).sql] : []),
+    ...(database ? [`DROP DATABASE ${quoteIdentifier(name)}`] : []),
+    ...(database || isOwnerRecorded ? [forget] : []),
   ].map((sql) => ({ sql, description: `database ${name} dropped` }));
 }
 

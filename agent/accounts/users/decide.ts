@@ -3,22 +3,12 @@ import { quoteAccount } from "../../../api/mysql/quote";
 import type { AccountHandover, DesiredLogin, DesiredUser } from "../../../api/wire/users";
 import { matchesPasswordHash } from "../../../api/mysql/passwordHash";
 import type { MysqlCredentials } from "../../mysqld/options";
-import type { DeclaredStateChange } from "./change";
-import { planAccountUpdate, planAccountCreation, planPasswordChanges } from "./changes";
+import type { DeclaredResourcePlan } from "./change";
+import { planAccountUpdate, planAccountCreation, planCompromise, planPasswordChanges } from "./changes";
 import { type MysqlAccountState, type ExistingMysqlAccount } from "./mysqlAccounts";
 import { normaliseAccountHosts, buildDesiredAccounts, type DesiredAccountContext } from "./desiredAccounts";
 import { isOwnedBy } from "./ownership";
-
-/** Without `changes` and `problem`, MySQL already matches the resource. */
-export interface DeclaredResourcePlan {
-  readonly owner: string;
-  readonly changes: readonly DeclaredStateChange[];
-  readonly problem?: string;
-  readonly shouldBeAbsent: boolean;
-  readonly hosts?: readonly string[];
-  /** For a user: true if all its accounts exist with the desired passwords. */
-  readonly hasPasswords?: boolean;
-}
+import { planAccountDrop, planKeptDefiner } from "./surplusAccounts";
 
 export interface UserPlanContext extends DesiredAccountContext {
   readonly accounts: ReadonlyMap<string, ExistingMysqlAccount>;
@@ -26,18 +16,31 @@ export interface UserPlanContext extends DesiredAccountContext {
   readonly owners: ReadonlySet<string>;
   readonly handover?: AccountHandover;
   readonly checkReservedName: (name: string) => string | undefined;
+  /** The digest of the stored objects of each user@host that defines any. */
+  readonly definers?: ReadonlyMap<string, string>;
 }
 
+/** A present user without hashes keeps the passwords of its existing accounts, and gets no new ones. */
 export function planUserChanges(user: DesiredUser, context: UserPlanContext): DeclaredResourcePlan {
-  const { owner, name } = user;
-  const reserved = [name, ...user.roles].flatMap((one) => context.checkReservedName(one) ?? []);
-  if (reserved.length > 0)
-    return { owner, changes: [], problem: reserved[0], shouldBeAbsent: !user.present, hosts: [] };
-  const owned = [...context.accounts.values()].filter(
-    (one) => one.user === name && isOwnedBy(one.owner, user, context.handover),
-  );
-  return user.present ? planPresentUser(user, owned, context) : planAbsentUser(user, owned, context);
+  const { owner, name, present } = user;
+  const reserved = context.checkReservedName(name);
+  if (reserved !== undefined)
+    return { owner, changes: [], problem: reserved, shouldBeAbsent: !present, hosts: [] };
+  const namesakes = [...context.accounts.values()].filter((one) => one.user === name);
+  const owned = namesakes.filter((one) => isOwnedBy(one.owner, user, context.handover));
+  if (!present) return planAbsentUser(user, owned, context);
+  const stranger =
+    user.isTenant && namesakes.find((one) => !owned.includes(one) && !isSameNamespace(one.owner, owner));
+  if (!stranger) return planPresentUser(user, owned, context);
+  // A session gets the database privileges of every account with its user name whose host matches the client.
+  const locked = planPresentUser({ ...user, locked: true, hashes: [] }, owned, context);
+  const effect = owned.length === 0 ? "was not created" : "is locked";
+  const problem = `Account ${name} ${effect}, because it would share the privileges of ${name}@${stranger.host}, which does not belong to this namespace. Choose another name.`;
+  return { ...locked, problem };
 }
+
+const isSameNamespace = (owner: string | undefined, other: string): boolean =>
+  owner?.split("/")[0] === other.split("/")[0];
 
 function planPresentUser(
   user: DesiredUser,
@@ -45,53 +48,92 @@ function planPresentUser(
   context: UserPlanContext,
 ): DeclaredResourcePlan {
   const { owner } = user;
-  const desired = buildDesiredAccounts(user, context);
+  const checkRole = (role: string): string | undefined =>
+    context.checkReservedName(role) ??
+    (context.closedAccounts?.has(quoteAccount(role, "%"))
+      ? `The role ${role} has been dropped. Remove it from spec.roles.`
+      : undefined);
+  const roles = user.roles.filter((role) => checkRole(role) === undefined);
+  const declared = buildDesiredAccounts({ ...user, roles }, context);
+  const mayCreate = user.hashes.length > 0 && (owned.length > 0 || roles.length === user.roles.length);
+  const desired = mayCreate ? declared : keepExistingLogins(declared, owned, user);
   const plans = desired.map((account) => planAccount(account, user, context));
   const hosts = normaliseAccountHosts(user);
   const surplus = owned.filter(({ host }) => !hosts.includes(host));
-  const why = plans.flatMap((one) => one.problem ?? []);
+  const why = [
+    ...user.roles.flatMap((role) => checkRole(role) ?? []),
+    ...plans.flatMap((one) => one.problem ?? []),
+  ];
+  const removals = planRemovals(user, { surplus, desired, owned }, context);
   return {
     owner,
-    changes: [...plans.flatMap((one) => one.changes), ...planDrops(surplus)],
+    ...removals,
+    changes: [...plans.flatMap((one) => one.changes), ...removals.changes],
     ...(why.length > 0 && { problem: why.join(" ") }),
     shouldBeAbsent: false,
-    hosts: owned.map(({ host }) => host),
-    hasPasswords: desired.every((one) => hasPasswords(one, context)),
+    hosts: listOpenHosts(owned),
+    hasPasswords: mayCreate && desired.every((one) => hasPasswords(one, context)),
   };
 }
 
-function hasPasswords({ user, host, hashes }: MysqlAccountState, { accounts }: UserPlanContext): boolean {
-  const found = accounts.get(quoteAccount(user, host))?.hashes ?? [];
-  return found.length === hashes.length && found.every((hash, at) => hash === hashes[at]);
+const listOpenHosts = (accounts: readonly ExistingMysqlAccount[]): string[] =>
+  accounts.filter(({ isClosed }) => !isClosed).map(({ host }) => host);
+
+function keepExistingLogins(
+  declared: readonly MysqlAccountState[],
+  owned: readonly ExistingMysqlAccount[],
+  { require }: DesiredUser,
+): MysqlAccountState[] {
+  return declared.flatMap((desired) => {
+    const found = owned.find(({ host, isClosed }) => host === desired.host && !isClosed);
+    if (!found) return [];
+    const tls = require === "x509" && found.tls.startsWith("/") ? found.tls : desired.tls;
+    return [{ ...desired, hashes: found.hashes, tls, compromisedAt: undefined }];
+  });
 }
+
+function hasPasswords(desired: MysqlAccountState, { accounts }: UserPlanContext): boolean {
+  const found = accounts.get(quoteAccount(desired.user, desired.host));
+  return found !== undefined && planLoginChanges(desired, found).length === 0;
+}
+
+const planLoginChanges = (
+  { hashes, compromisedAt }: Pick<MysqlAccountState, "hashes" | "compromisedAt">,
+  found: ExistingMysqlAccount,
+): DeclaredResourcePlan["changes"] => [
+  ...planPasswordChanges(quoteAccount(found.user, found.host), hashes, found.hashes),
+  ...planCompromise(compromisedAt, found, hashes),
+];
 
 function planAccount(
   desired: MysqlAccountState,
   user: DesiredUser,
   context: UserPlanContext,
 ): Pick<DeclaredResourcePlan, "changes" | "problem"> {
-  const { owner, adopt } = user;
+  const { owner } = user;
   const found = context.accounts.get(quoteAccount(desired.user, desired.host));
   if (found === undefined) return { changes: planAccountCreation(desired, owner) };
   const foreign = findOwnershipConflict(found, user, context);
-  if (foreign === undefined || (adopt && foreign.isAdoptable))
+  if (foreign === undefined || foreign.isAdopted)
     return { changes: planAccountUpdate(desired, found, owner) };
   return { changes: [], problem: foreign.message };
 }
 
 /** Plans only password changes. `account` comes from the Secret as it is mounted in this pod. */
 export function planSecretAccountPasswords(
-  { owner, name, hashes }: DesiredLogin,
+  login: DesiredLogin,
   accounts: UserPlanContext["accounts"],
   account: MysqlCredentials | undefined,
 ): DeclaredResourcePlan {
+  const { owner, name, hashes, compromisedAt } = login;
   const found = account ? [...accounts.values()].filter(({ user }) => user === name) : [];
-  const changes = found.flatMap((one) =>
-    planPasswordChanges(quoteAccount(name, one.host), hashes, one.hashes),
-  );
+  const changes = found.flatMap((one) => planLoginChanges(login, one));
   const isDone = found.length > 0 && changes.length === 0;
-  // If a user changed the Secret while the controller was unavailable, the controller's request is stale.
-  const isOld = !isDone && !hashes.some((hash) => account && matchesPasswordHash(hash, account.password));
+  // If a user changed the Secret while the controller was unavailable, the controller's request is stale. A
+  // compromised password cannot wait until this pod has the new Secret.
+  const isUrgent = found.some((one) => planCompromise(compromisedAt, one).length > 0);
+  const isOld =
+    !isDone && !isUrgent && !hashes.some((hash) => account && matchesPasswordHash(hash, account.password));
   return { owner, changes: isOld ? [] : changes, shouldBeAbsent: false, hasPasswords: isDone };
 }
 
@@ -101,40 +143,56 @@ function planAbsentUser(
   owned: readonly ExistingMysqlAccount[],
   context: UserPlanContext,
 ): DeclaredResourcePlan {
-  const { owner, name, adopt } = user;
   const others = normaliseAccountHosts(user).flatMap((host) => {
-    const found = context.accounts.get(quoteAccount(name, host));
+    const found = context.accounts.get(quoteAccount(user.name, host));
     const foreign = found && findOwnershipConflict(found, user, context);
     return foreign ? [{ found, foreign }] : [];
   });
-  const adopted = others.filter(({ foreign }) => adopt && foreign.isAdoptable).map(({ found }) => found);
-  const left = others.filter(({ found }) => !adopted.includes(found)).map(({ foreign }) => foreign.message);
-  const toDrop = [...owned, ...adopted];
+  const left = others.filter(({ foreign }) => !foreign.isAdopted).map(({ foreign }) => foreign.message);
+  const surplus = [...owned, ...others.filter(({ foreign }) => foreign.isAdopted).map(({ found }) => found)];
   return {
-    owner,
-    changes: planDrops(toDrop),
+    owner: user.owner,
+    ...planRemovals(user, { surplus, desired: [], owned: surplus }, context),
     ...(left.length > 0 && { problem: left.join(" ") }),
     shouldBeAbsent: true,
-    hosts: toDrop.map(({ host }) => host),
+    hosts: listOpenHosts(surplus),
   };
 }
 
-/** Returns undefined if the account belongs to `declared`. `isAdoptable` means that it can be adopted. */
+interface UserAccounts {
+  readonly desired: readonly MysqlAccountState[];
+  readonly owned: readonly ExistingMysqlAccount[];
+  /** Those of `owned` that are no longer declared. */
+  readonly surplus: readonly ExistingMysqlAccount[];
+}
+
+function planRemovals(
+  user: DesiredUser,
+  { desired, owned, surplus }: UserAccounts,
+  context: UserPlanContext,
+): Pick<DeclaredResourcePlan, "changes" | "definers"> {
+  const definers = owned.flatMap((account) => {
+    const objectsDigest = context.definers?.get(`${account.user}@${account.host}`);
+    return objectsDigest === undefined ? [] : [{ account, objectsDigest, isKept: surplus.includes(account) }];
+  });
+  const changes = surplus.flatMap((account) =>
+    definers.some((one) => one.account === account)
+      ? planKeptDefiner(account, desired, user)
+      : planAccountDrop(account),
+  );
+  return { changes, definers };
+}
+
+/** Returns undefined if the account belongs to `declared`. `isAdopted` means that `declared` takes it over. */
 function findOwnershipConflict(
   { user, host, owner: other }: ExistingMysqlAccount,
   declared: DesiredUser,
   { owners, handover }: UserPlanContext,
-): { readonly isAdoptable: boolean; readonly message: string } | undefined {
+): { readonly isAdopted: boolean; readonly message: string } | undefined {
   if (isOwnedBy(other, declared, handover)) return undefined;
   const account = `${user}@${host}`;
   if (other !== undefined && owners.has(other))
-    return { isAdoptable: false, message: `Account ${account} belongs to MySQLUser ${other}.` };
+    return { isAdopted: false, message: `Account ${account} belongs to MySQLUser ${other}.` };
   const message = `Account ${account} already exists in MySQL and was not created by this MySQLUser. Set spec.adopt: true to adopt it.`;
-  return { isAdoptable: true, message };
+  return { isAdopted: declared.adopt && !declared.isTenant, message };
 }
-
-const planDrops = (accounts: readonly ExistingMysqlAccount[]): DeclaredStateChange[] =>
-  accounts.map(({ user, host }) => {
-    const account = quoteAccount(user, host);
-    return { sql: `DROP USER IF EXISTS ${account}`, description: `${account} dropped`, droppedUser: user };
-  });

@@ -1,9 +1,11 @@
 /**
- * Compares mysqld with the declared accounts and databases. It takes three round trips, plus one for each
+ * Compares mysqld with the declared accounts and databases. It takes two round trips, plus one for each
  * further 500 users.
  */
 import { createHash } from "node:crypto";
 import type { DesiredAccounts, DesiredLogin, DesiredUser } from "../../../api/wire/users";
+import { buildDefinedObjectsSql } from "../../../api/mysql/definers";
+import { quoteAccount } from "../../../api/mysql/quote";
 import { haveOverlappingGrantPatterns } from "../../../api/plan/privileges";
 import { isReservedAccount } from "../../../api/kinds/reservedNames";
 import { groupByKey } from "../../../utils/groupBy";
@@ -16,24 +18,30 @@ import {
   planDatabaseChanges,
   parseDatabaseRows,
   buildSelectDatabasesSql,
+  withStoredNames,
 } from "./databases";
-import {
-  planSecretAccountPasswords,
-  planUserChanges,
-  type DeclaredResourcePlan,
-  type UserPlanContext,
-} from "./decide";
-import type { DeclaredStateChange } from "./change";
-import { parseGrantTableRows, buildSelectGrantTablesSql } from "./mysqlAccounts";
+import { planSecretAccountPasswords, planUserChanges, type UserPlanContext } from "./decide";
+import type { DeclaredStateChange, KeyedPlan } from "./change";
+import { listEffectiveGrants } from "./desiredAccounts";
+import { parseGrantTableRows, buildSelectGrantTablesSql, CLOSED_ATTRIBUTE } from "./mysqlAccounts";
+import { NO_SUCH_TABLE } from "../withdrawal/table";
 import { READ_OUTDATED_ROUTER_REQUIRE, planRouterRequireChanges } from "./routerRequire";
 import { planPasswordPolicyChanges, SELECT_UNDECLARED_ACCOUNTS_SQL } from "./passwordPolicy";
 
 const QUERY_TIMEOUT_MS = 30_000;
 const READ_DATABASE_NAMES =
   "SELECT schema_name name FROM information_schema.schemata WHERE schema_name <> 'information_schema'";
-export const NO_SUCH_TABLE = 1146;
+const READ_DEFINERS = `SELECT definer, CONCAT(COUNT(*), ' ', SUM(CRC32(CONCAT_WS(' ', type, db, name, tab, security)))) digest FROM (${buildDefinedObjectsSql()}) objects GROUP BY definer`;
+const READ_CLOSED_ACCOUNTS = `SELECT user user, host host FROM mysql.user WHERE account_locked = 'Y' AND User_attributes->'$.metadata.${CLOSED_ATTRIBUTE}' IS NOT NULL`;
 
-export type KeyedPlan = DeclaredResourcePlan & { readonly key: string };
+/** Includes the users whose password is unknown, without hashes. */
+export const listDesiredUsers = ({
+  users,
+  usersWithoutPassword = [],
+}: DesiredAccounts): readonly DesiredUser[] => [
+  ...users,
+  ...usersWithoutPassword.map((user) => ({ ...user, hashes: [] })),
+];
 
 export interface AccountDrift {
   readonly users: readonly KeyedPlan[];
@@ -41,6 +49,7 @@ export interface AccountDrift {
   /** Databases come first because grants may refer to them. Changes that belong to no resource come last. */
   readonly orderedPlans: readonly KeyedPlan[];
   readonly digests: ReadonlyMap<string, string>;
+  readonly foldsNames: boolean;
 }
 
 /** @throws the server's error */
@@ -50,9 +59,14 @@ export async function detectAccountDrift(
   desired: DesiredAccounts,
 ): Promise<AccountDrift> {
   const users = await detectUserDrift(server, session, desired);
-  const databases = await detectDatabaseDrift(session, desired);
+  const { foldsNames } = users;
+  const databases = await detectDatabaseDrift(
+    session,
+    withStoredNames(desired.databases, users),
+    desired.handover,
+  );
   const digests = new Map<string, string>([
-    ...desired.users.map((one) => [`user ${one.owner}`, digest(one)] as const),
+    ...listDesiredUsers(desired).map((one) => [`user ${one.owner}`, digest(one)] as const),
     ...desired.databases.map((one) => [`database ${one.owner}`, digest(one)] as const),
     ...(desired.logins ?? []).map((one) => [`login ${one.owner}`, digest(one)] as const),
   ]);
@@ -62,7 +76,13 @@ export async function detectAccountDrift(
   ];
   const others = changes.length === 0 ? [] : [{ owner: "", shouldBeAbsent: false, changes, key: POLICY }];
   digests.set(POLICY, digest(desired.policy ?? {}));
-  return { users: users.plans, databases, orderedPlans: [...databases, ...users.plans, ...others], digests };
+  return {
+    users: users.plans,
+    databases,
+    orderedPlans: [...databases, ...users.plans, ...others],
+    digests,
+    foldsNames,
+  };
 }
 
 async function compareRouterRequire(
@@ -82,6 +102,7 @@ interface UserDrift {
   readonly plans: readonly KeyedPlan[];
   /** Changes to undeclared accounts. */
   readonly policyChanges: readonly DeclaredStateChange[];
+  readonly foldsNames: boolean;
 }
 
 /** The rows for one batch of users must fit into the agent's memory. */
@@ -95,15 +116,29 @@ async function detectUserDrift(
   session: MysqlSession,
   desired: DesiredAccounts,
 ): Promise<UserDrift> {
-  const { users, policy, handover, logins = [] } = desired;
+  const { policy, handover, logins = [] } = desired;
+  const users = listDesiredUsers(desired);
   const secrets = await server.options.secrets();
   const checkReservedName = createReservedNameCheck(secrets);
   const owners = new Set(users.map(({ owner }) => owner));
   const roles = new Set(users.flatMap((user) => user.roles));
-  const shared = { owners, roles, checkReservedName, policy, handover };
   const all: KeyedPlan[] = [];
   const [first, ...more] = splitIntoBatches(users, READ_BATCH_SIZE);
-  const found = await readUsers(session, [...(first ?? []), ...logins], policy !== undefined);
+  const found = await readUsers(session, [...(first ?? []), ...logins], {
+    ...(policy && { undeclared: SELECT_UNDECLARED_ACCOUNTS_SQL }),
+    ...(first && { definers: READ_DEFINERS }),
+    ...(roles.size > 0 && { closed: READ_CLOSED_ACCOUNTS }),
+  });
+  const { undeclared = [], definers = [], closed = [] } = found.otherRows;
+  const shared = {
+    owners,
+    roles,
+    checkReservedName,
+    policy,
+    handover,
+    definers: parseDefinerRows(definers),
+    closedAccounts: new Set(closed.map(({ user, host }) => quoteAccount(String(user), String(host)))),
+  };
   const secretAccountPlans = logins.map((login) => ({
     ...planSecretAccountPasswords(login, found.accounts, findSecretAccount(login, secrets)),
     key: `login ${login.owner}`,
@@ -115,37 +150,50 @@ async function detectUserDrift(
   const isExempt = (name: string): boolean => checkReservedName(name) !== undefined || declared.has(name);
   return {
     plans: [...all, ...secretAccountPlans],
-    policyChanges: planPasswordPolicyChanges(found.undeclaredAccounts, policy, isExempt),
+    policyChanges: planPasswordPolicyChanges(undeclared, policy, isExempt),
+    foldsNames: found.foldsNames,
   };
 }
 
-function splitIntoBatches<T>(all: readonly T[], size: number): readonly (readonly T[])[] {
+const parseDefinerRows = (rows: readonly SqlRow[]): ReadonlyMap<string, string> =>
+  new Map(rows.map(({ definer, digest: objects }) => [String(definer), String(objects)]));
+
+/** Returns a digest of the stored objects of each user@host that defines any. @throws the server's error */
+export const readDefiners = async (session: MysqlSession): Promise<ReadonlyMap<string, string>> =>
+  parseDefinerRows(await session.query(READ_DEFINERS, QUERY_TIMEOUT_MS));
+
+export function splitIntoBatches<T>(all: readonly T[], size: number): readonly (readonly T[])[] {
   const count = Math.ceil(all.length / size);
   return Array.from({ length: count }, (_, at) => all.slice(at * size, (at + 1) * size));
 }
 
 interface ExistingUsers extends Pick<UserPlanContext, "accounts" | "partialRevokes"> {
-  /** Undeclared accounts, if they were requested. */
-  readonly undeclaredAccounts: readonly SqlRow[];
+  readonly foldsNames: boolean;
+  readonly otherRows: Readonly<Record<string, readonly SqlRow[] | undefined>>;
 }
 
+/** `otherQueries` are sent in the same round trip. */
 export async function readUsers(
   session: MysqlSession,
   users: readonly { readonly name: string }[],
-  withOthers = false,
+  otherQueries: Readonly<Record<string, string>> = {},
 ): Promise<ExistingUsers> {
   const names = [...new Set(users.map(({ name }) => name))];
   const [[option = {}] = [], ...found] = await session.batch(
     [
-      "SELECT @@global.partial_revokes literal",
+      "SELECT @@global.partial_revokes literal, @@global.lower_case_table_names folds",
+      ...Object.values(otherQueries),
       ...(names.length === 0 ? [] : buildSelectGrantTablesSql(names)),
-      ...(withOthers ? [SELECT_UNDECLARED_ACCOUNTS_SQL] : []),
     ],
     QUERY_TIMEOUT_MS,
   );
-  const [rows, [undeclaredAccounts = []]] = withOthers ? [found.slice(0, -1), found.slice(-1)] : [found, []];
-  const partialRevokes = Number(option["literal"]) === 1;
-  return { accounts: parseGrantTableRows(rows), partialRevokes, undeclaredAccounts };
+  const keys = Object.keys(otherQueries);
+  return {
+    accounts: parseGrantTableRows(found.slice(keys.length)),
+    partialRevokes: Number(option["literal"]) === 1,
+    foldsNames: Number(option["folds"]) > 0,
+    otherRows: Object.fromEntries(keys.map((key, at) => [key, found[at]])),
+  };
 }
 
 async function planUsers(
@@ -160,9 +208,10 @@ async function planUsers(
   let since = performance.now();
   for (const user of users) {
     const accounts = new Map(byName.get(user.name));
-    const databases = haveOverlappingGrantPatterns(user.grants)
-      ? (names ??= await readDatabaseNames(session))
-      : [];
+    const databases =
+      user.grants.length > 1 && haveOverlappingGrantPatterns(listEffectiveGrants(user, context))
+        ? (names ??= await readDatabaseNames(session))
+        : [];
     const plan = planUserChanges(user, { ...context, databases, accounts });
     decided.push({ ...plan, key: `user ${user.owner}` });
     if (decided.length % YIELD_EVERY_USERS === 0 || performance.now() - since > YIELD_EVERY_MS) {
@@ -199,7 +248,8 @@ export function createReservedNameCheck(secrets: AccountSecrets): (name: string)
 
 async function detectDatabaseDrift(
   session: MysqlSession,
-  { databases, handover }: DesiredAccounts,
+  databases: DesiredAccounts["databases"],
+  handover: DesiredAccounts["handover"],
 ): Promise<KeyedPlan[]> {
   if (databases.length === 0) return [];
   const statements = buildSelectDatabasesSql(databases.map(({ name }) => name));
@@ -210,8 +260,11 @@ async function detectDatabaseDrift(
   });
   const found = parseDatabaseRows(rows);
   const owners = new Set(databases.map(({ owner }) => owner));
-  return databases.map((one) => ({
-    ...planDatabaseChanges(one, found, owners, handover),
-    key: `database ${one.owner}`,
-  }));
+  // Two resources can have the same stored name. The first one that plans to create the database gets it.
+  const claimed = new Map(found.owners);
+  return databases.map((one) => {
+    const plan = planDatabaseChanges(one, { ...found, owners: claimed }, owners, handover);
+    if (one.present && plan.problem === undefined) claimed.set(one.name, one.owner);
+    return { ...plan, key: `database ${one.owner}`, isDatabase: true };
+  });
 }

@@ -10,15 +10,22 @@ import { isPasswordHash } from "../../../api/wire/passwords";
 import type { DesiredDatabase, DesiredUser } from "../../../api/wire/users";
 import type { AccountSecrets } from "../../mysqld/options";
 import type { MysqldServer } from "../../mysqld/server";
-import { getMysqlErrorNumber, type MysqlSession, type SqlRow } from "../../mysqld/connections/session";
-import { buildSelectDatabasesSql, parseDatabaseRows, planDatabaseChanges } from "./databases";
-import { planUserChanges, type DeclaredResourcePlan, type UserPlanContext } from "./decide";
+import type { MysqlSession, SqlRow } from "../../mysqld/connections/session";
+import { ignoreMissingTable } from "../withdrawal/table";
+import type { DeclaredResourcePlan } from "./change";
+import {
+  buildSelectDatabasesSql,
+  parseDatabaseRows,
+  planDatabaseChanges,
+  withStoredNames,
+} from "./databases";
+import { planUserChanges, type UserPlanContext } from "./decide";
 import { normaliseAccountHosts } from "./desiredAccounts";
-import { createReservedNameCheck, NO_SUCH_TABLE, readDatabaseNames, readUsers } from "./detectDrift";
-import { ACCOUNT_OWNER_ATTRIBUTE } from "./mysqlAccounts";
+import { createReservedNameCheck, readDatabaseNames, readDefiners, readUsers } from "./detectDrift";
+import { ACCOUNT_OWNER_ATTRIBUTE, CLOSED_ATTRIBUTE } from "./mysqlAccounts";
 
 const QUERY_TIMEOUT_MS = 10_000;
-const SELECT_OWNED_ACCOUNTS_SQL = `SELECT DISTINCT user name FROM mysql.user WHERE JSON_CONTAINS_PATH(User_attributes, 'one', '$.metadata.${ACCOUNT_OWNER_ATTRIBUTE}')`;
+const SELECT_OWNED_ACCOUNTS_SQL = `SELECT DISTINCT user name FROM mysql.user WHERE JSON_CONTAINS_PATH(User_attributes, 'one', '$.metadata.${ACCOUNT_OWNER_ATTRIBUTE}') AND User_attributes->'$.metadata.${CLOSED_ATTRIBUTE}' IS NULL`;
 
 /** @throws the server's error */
 export async function inspectDeclaredAccounts(
@@ -30,6 +37,7 @@ export async function inspectDeclaredAccounts(
   const context: UserPlanContext = {
     ...(await readUsers(session, users)),
     databases: await readDatabaseNames(session),
+    definers: users.length === 0 ? undefined : await readDefiners(session),
     owners: new Set(),
     roles: new Set(roles),
     checkReservedName: createReservedNameCheck(secrets),
@@ -37,14 +45,16 @@ export async function inspectDeclaredAccounts(
   };
   return {
     users: users.flatMap((user) => inspectUser(user, context) ?? []),
-    databases: await inspectDatabases(session, databases),
+    databases: await inspectDatabases(session, withStoredNames(databases, context)),
     inventory: withInventory && (await readInventory(session, secrets)),
   };
 }
 
 function inspectUser(user: DesiredUser, context: UserPlanContext): InspectedObject | undefined {
   const hosts = normaliseAccountHosts(user);
-  const namesakes = [...context.accounts.values()].filter((account) => account.user === user.name);
+  const namesakes = [...context.accounts.values()].filter(
+    (account) => account.user === user.name && !account.isClosed,
+  );
   const found =
     namesakes.find(({ host }) => hosts.includes(host)) ?? namesakes.find(({ owner }) => owner !== undefined);
   if (!found) return undefined;
@@ -56,7 +66,10 @@ function inspectUser(user: DesiredUser, context: UserPlanContext): InspectedObje
     owner: user.owner,
     recordedOwner: found.owner,
     changes: describePlan(
-      planUserChanges({ ...user, owner: found.owner ?? user.owner, hashes, subject }, context),
+      planUserChanges(
+        { ...user, owner: found.owner ?? user.owner, hashes, subject, compromisedAt: undefined },
+        context,
+      ),
     ),
     hashes: hashes.every(isPasswordHash) ? hashes : undefined,
     subject,
@@ -93,10 +106,7 @@ const describePlan = ({ changes, problem }: DeclaredResourcePlan): string | unde
 
 /** The table does not exist until the writer has declared a database. */
 const queryOwnerTable = (session: MysqlSession, sql: string): Promise<readonly SqlRow[]> =>
-  session.query(sql, QUERY_TIMEOUT_MS).catch((error: unknown) => {
-    if (getMysqlErrorNumber(error) !== NO_SUCH_TABLE) throw error;
-    return [];
-  });
+  session.query(sql, QUERY_TIMEOUT_MS).catch(ignoreMissingTable);
 
 async function readInventory(session: MysqlSession, secrets: AccountSecrets): Promise<AccountInventory> {
   const toNames = (rows: readonly SqlRow[]): string[] => rows.map(({ name }) => String(name));

@@ -25,12 +25,25 @@ export interface MysqlAccountState extends ResolvedPrivileges {
   readonly defaultRoles: ReadonlySet<string>;
   /** Only the controller can decrypt this. */
   readonly sealedLogin?: string;
+  /** The account is no longer declared, and exists only because stored objects have it as their definer. */
+  readonly isClosed?: boolean;
+  /** When a password was last withdrawn as compromised (RFC 3339). */
+  readonly compromisedAt?: string | undefined;
+  /** The cluster allows the namespace of the account's resource, but does not trust it. */
+  readonly isTenant?: true | undefined;
+}
+
+export interface AccountName {
+  readonly user: string;
+  readonly host: string;
 }
 
 export interface ExistingMysqlAccount extends MysqlAccountState {
   /** The MySQLUser that created or adopted the account, if any. */
   readonly owner?: string;
   readonly routines: readonly RoutineGrant[];
+  /** The accounts that have this one as a role. */
+  readonly grantees: readonly AccountName[];
 }
 
 export interface RoutineGrant {
@@ -42,6 +55,9 @@ export interface RoutineGrant {
 
 export const ACCOUNT_OWNER_ATTRIBUTE = "porpoise";
 export const SEALED_LOGIN_ATTRIBUTE = "porpoise_login";
+export const CLOSED_ATTRIBUTE = "porpoise_closed";
+export const COMPROMISED_ATTRIBUTE = "porpoise_compromised";
+export const COMPROMISED_HASHES_ATTRIBUTE = "porpoise_compromised_hashes";
 
 /** Selects all accounts with these user names, for any host. `names` must not be empty. */
 export function buildSelectGrantTablesSql(names: readonly string[]): readonly string[] {
@@ -53,7 +69,7 @@ export function buildSelectGrantTablesSql(names: readonly string[]): readonly st
     `SELECT user user, host host, db db, table_name tab, table_priv priv FROM mysql.tables_priv WHERE user IN (${all})`,
     `SELECT user user, host host, db db, table_name tab, column_name col, column_priv priv FROM mysql.columns_priv WHERE user IN (${all})`,
     `SELECT user user, host host, db db, routine_name name, routine_type type, proc_priv priv FROM mysql.procs_priv WHERE user IN (${all})`,
-    `SELECT to_user user, to_host host, from_user role, from_host roleHost FROM mysql.role_edges WHERE to_user IN (${all})`,
+    `SELECT to_user user, to_host host, from_user role, from_host roleHost FROM mysql.role_edges WHERE to_user IN (${all}) OR from_user IN (${all})`,
     `SELECT user user, host host, default_role_user role, default_role_host roleHost FROM mysql.default_roles WHERE user IN (${all})`,
   ];
 }
@@ -64,6 +80,7 @@ export function parseGrantTableRows(
 ): ReadonlyMap<string, ExistingMysqlAccount> {
   const [users = [], ...more] = results;
   const [dynamic, databases, tables, columns, routines, roles, defaults] = more.map(groupByAccount);
+  const grantees = groupByKey([...(roles?.values() ?? [])].flat(), parseRole);
   const account = (row: SqlRow): ExistingMysqlAccount => {
     const selectRows = (rows: RowsByAccount | undefined): readonly SqlRow[] =>
       rows?.get(getAccountKey(row)) ?? [];
@@ -83,6 +100,7 @@ export function parseGrantTableRows(
       roles: new Set(selectRows(roles).map(parseRole)),
       defaultRoles: new Set(selectRows(defaults).map(parseRole)),
       routines: selectRows(routines).map(parseRoutineGrant),
+      grantees: selectRows(grantees).map((one) => ({ user: text(one, "user"), host: text(one, "host") })),
     };
   };
   return new Map(users.map((row) => [getAccountKey(row), account(row)]));
@@ -124,10 +142,11 @@ const PLUGIN = "caching_sha2_password";
 
 function parseUserRow(
   row: SqlRow,
-): Omit<ExistingMysqlAccount, keyof ResolvedPrivileges | "roles" | "defaultRoles" | "routines"> {
+): Omit<ExistingMysqlAccount, keyof ResolvedPrivileges | "roles" | "defaultRoles" | "routines" | "grantees"> {
   const { additional_password: second, metadata } = parseUserAttributes(row["User_attributes"]);
   const owner = metadata?.[ACCOUNT_OWNER_ATTRIBUTE];
   const sealedLogin = metadata?.[SEALED_LOGIN_ATTRIBUTE];
+  const compromisedAt = metadata?.[COMPROMISED_ATTRIBUTE];
   const hash = row["plugin"] === PLUGIN ? text(row, "authentication_string") : "";
   return {
     user: text(row, "User"),
@@ -143,6 +162,8 @@ function parseUserRow(
     },
     locked: row["account_locked"] === "Y",
     passwordOptions: parsePasswordOptions(row),
+    isClosed: metadata?.[CLOSED_ATTRIBUTE] === true,
+    ...(typeof compromisedAt === "string" && { compromisedAt }),
     ...(typeof owner === "string" && { owner }),
     ...(typeof sealedLogin === "string" && { sealedLogin }),
   };

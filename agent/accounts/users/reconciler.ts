@@ -2,8 +2,8 @@
  * Keeps mysqld's accounts and databases as the controller declares them, while this member is the leader. It
  * compares them immediately and then periodically, so manual changes are reverted.
  */
-import { quoteStringList } from "../../../api/mysql/quote";
 import { getErrorMessage } from "../../../utils/errorMessage";
+import { groupByKey } from "../../../utils/groupBy";
 import type { AccountsInspection, AccountsInspectionRequest } from "../../../api/wire/accountsInspection";
 import type { AccountsReport, DeclaredObjectState } from "../../../api/wire/accountsReport";
 import type { DesiredAccounts } from "../../../api/wire/users";
@@ -11,32 +11,53 @@ import type { LeadershipEpoch } from "../../topology/member";
 import { assertReplicasCanAcknowledge } from "../system/acknowledged";
 import { hasForeignGrantTables } from "../../mysqld/credentials/foreignTables";
 import type { MysqldServer } from "../../mysqld/server";
-import {
-  getMysqlErrorNumber,
-  killMysqlConnection,
-  type MysqlSession,
-} from "../../mysqld/connections/session";
-import { type KeyedPlan, detectAccountDrift, type AccountDrift } from "./detectDrift";
+import { isStatementRejected } from "../../mysqld/connections/session";
+import { pollOnSharedTimer } from "../../runtime/pollTimer";
+import { createSerialQueue } from "../../runtime/serialQueue";
+import { completeWithdrawals } from "../withdrawal/table";
+import { applyPlan, limitLockWaits, listStatements } from "./applyPlan";
+import type { KeyedPlan } from "./change";
+import { DefinedObjectInspector, type DefinerFindings } from "./definedObjects";
+import { detectAccountDrift, splitIntoBatches, type AccountDrift } from "./detectDrift";
+import { PlanFailures } from "./failures";
 import { inspectDeclaredAccounts } from "./inspect";
 import { createPasswordLengthEnforcer } from "./passwordLength";
 import { buildDeclaredResourceState, retainUnchangedResourceStates } from "./report";
 
-/** Long enough for a DROP DATABASE that waits for a transaction. */
 const QUERY_TIMEOUT_MS = 60_000;
-const KILL_TIMEOUT_MS = 10_000;
-/** Replicas need a moment to connect to a new primary. */
+/** Dropping a database with many large tables takes long. */
+const DATABASE_TIMEOUT_MS = 3_600_000;
+/** Replicas need a moment to connect to a new primary. Locks and missing tables are checked as often. */
 const RETRY_MS = 2_000;
 /** A change that has no effect is attempted this many times before it is reported. */
-const MAX_PASSES = 3;
+const MAX_PASSES = 4;
 
 /** Resources' statements are sent together, because a round trip costs as much as running them. */
 const BATCH_SIZE = 10;
-/** Errors from repeating CREATE USER, DROP USER, CREATE DATABASE, DROP DATABASE or REVOKE. */
-const ALREADY_APPLIED_ERRORS: readonly number[] = [1396, 1007, 1008, 1141, 1147, 1403];
+
+/** The later drop of a kept definer is not drift. */
+const isFullyApplied = ({ changes, problem, shouldBeAbsent, definers = [] }: KeyedPlan): boolean =>
+  changes.length === 0 && problem === undefined && !shouldBeAbsent && !definers.some(({ isKept }) => isKept);
 
 interface Declaration {
   readonly desired: DesiredAccounts;
   readonly term: LeadershipEpoch;
+}
+
+/** The state of one comparison across its passes. */
+interface Comparison {
+  readonly declaration: Declaration;
+  /** The resources that are not attempted again in this comparison. */
+  readonly settled: Set<string>;
+  /** The resources of failed batches, which are applied one statement at a time. */
+  readonly isolated: Set<string>;
+}
+
+interface PassResult {
+  /** The databases that are being changed in the background. */
+  readonly busy: ReadonlySet<string>;
+  /** Set in the last pass. */
+  readonly findings: ReadonlyMap<string, DefinerFindings> | undefined;
 }
 
 export class DeclaredAccountsReconciler {
@@ -47,6 +68,17 @@ export class DeclaredAccountsReconciler {
   private readonly appliedDigests = new Map<string, string>();
   private readonly enforcePasswordLength: ReturnType<typeof createPasswordLengthEnforcer>;
   private readonly corrections = new Map<string, NonNullable<DeclaredObjectState["corrected"]>>();
+  private readonly failures = new PlanFailures();
+  private readonly definedObjects = new DefinedObjectInspector();
+  /** Existing databases are changed in the background, so that they never hold up an account. */
+  private readonly changingDatabases = new Set<string>();
+  private readonly databaseQueue = createSerialQueue();
+  /** The digests of the databases whose change has run. If it had no effect, the next drift check repeats it. */
+  private readonly attemptedDatabases = new Map<string, string | undefined>();
+  /** An interrupted comparison, here or on the previous primary, can leave withdrawals pending. */
+  private mayHavePendingWithdrawals = true;
+  private isRunRequested = false;
+  private isCheckingWaits = false;
 
   /** @param openTerm returns the term in which mysqld is writable, if it is */
   constructor(
@@ -54,7 +86,11 @@ export class DeclaredAccountsReconciler {
     private readonly openTerm: () => LeadershipEpoch | undefined,
   ) {
     this.enforcePasswordLength = createPasswordLengthEnforcer(server);
-    setInterval(() => void this.reconcile(), server.limits.driftCheckMs).unref();
+    setInterval(() => {
+      this.attemptedDatabases.clear();
+      void this.reconcile();
+    }, server.limits.driftCheckMs).unref();
+    pollOnSharedTimer(() => void this.checkWaits(), RETRY_MS);
   }
 
   /** Returns an error message if this member is not the writable leader. */
@@ -88,22 +124,37 @@ export class DeclaredAccountsReconciler {
     this.report = { isComplete: false, users: [], databases: [] };
     this.appliedDigests.clear();
     this.corrections.clear();
+    this.failures.retain(new Map());
+    this.mayHavePendingWithdrawals = true;
   }
 
-  /** Only one run is active at a time. A declaration that arrives during a run is handled next. */
+  /** Only one run is active at a time. A request that arrives during a run is handled next. */
   private async reconcile(): Promise<void> {
     this.resetIfTermEnded();
     const { declaration } = this;
-    if (declaration === undefined || this.currentRun !== undefined) return;
-    this.currentRun = this.compare(declaration).catch((error: unknown) => {
-      const waitsFor = getErrorMessage(error).slice(0, 500);
-      this.server.options.log("failed to reconcile the declared accounts and databases", { error: waitsFor });
-      if (this.declaration === declaration) this.report = { ...this.report, waitsFor };
-      setTimeout(() => void this.reconcile(), RETRY_MS).unref();
-    });
+    this.isRunRequested = this.currentRun !== undefined;
+    if (declaration === undefined || this.isRunRequested) return;
+    this.currentRun = this.compare(declaration).catch((error: unknown) => this.onError(declaration, error));
     await this.currentRun;
     this.currentRun = undefined;
-    if (this.declaration !== declaration) void this.reconcile();
+    if (this.isRunRequested) void this.reconcile();
+  }
+
+  private onError(declaration: Declaration, error: unknown): void {
+    const waitsFor = getErrorMessage(error).slice(0, 500);
+    this.server.options.log("failed to reconcile the declared accounts and databases", { error: waitsFor });
+    if (this.declaration === declaration) this.report = { ...this.report, waitsFor };
+    this.mayHavePendingWithdrawals = true;
+    setTimeout(() => void this.reconcile(), RETRY_MS).unref();
+  }
+
+  /** Starts a run when a lock has been released or an awaited table exists. Otherwise it sends no statement. */
+  private async checkWaits(): Promise<void> {
+    if (this.declaration === undefined || this.currentRun !== undefined || this.isCheckingWaits) return;
+    this.isCheckingWaits = true;
+    const isDue = await this.failures.hasProgress(this.server.session("declared")).catch(() => false);
+    this.isCheckingWaits = false;
+    if (isDue) await this.reconcile();
   }
 
   /** @throws errors that affect all resources. */
@@ -112,43 +163,64 @@ export class DeclaredAccountsReconciler {
     await this.enforcePasswordLength(declaration.desired.policy?.minLength);
     if (await hasForeignGrantTables(this.server, session))
       throw new Error("the grant tables were imported from another server; restart mysqld to repair them");
-    const errors = new Map<string, string>();
+    if (this.mayHavePendingWithdrawals && (await completeWithdrawals(limitLockWaits(session))))
+      await this.server.withdrawals.enforce();
+    this.mayHavePendingWithdrawals = false;
+    const comparison: Comparison = { declaration, settled: new Set(), isolated: new Set() };
+    const isWanted = (): boolean => this.declaration === declaration;
     for (let pass = 1; ; pass += 1) {
+      // The drift of a database that changes meanwhile is already out of date.
+      const busy = new Set(this.changingDatabases);
       const drift = await detectAccountDrift(this.server, session, declaration.desired);
-      if (this.declaration !== declaration) return;
-      const pending = drift.orderedPlans.filter(({ key, changes }) => changes.length > 0 && !errors.has(key));
+      if (!isWanted()) return;
+      const changed = drift.orderedPlans.filter(({ changes }) => changes.length > 0);
+      const changedDigests = new Map(changed.map(({ key }) => [key, drift.digests.get(key)]));
+      this.failures.retain(changedDigests);
+      for (const [key, digest] of this.attemptedDatabases)
+        if (changedDigests.get(key) === digest) comparison.settled.add(key);
+        else this.attemptedDatabases.delete(key);
+      const pending = changed.filter(
+        ({ key }) => !comparison.settled.has(key) && !busy.has(key) && !this.failures.isWaitingForLock(key),
+      );
       const isLastPass = pending.length === 0 || pass > MAX_PASSES;
-      this.updateReport(declaration.desired, drift, { errors, isLastPass });
+      const findings = isLastPass
+        ? await this.definedObjects.inspect(session, drift.users, { ...drift, isWanted })
+        : undefined;
+      if (!isWanted()) return;
+      this.updateReport(declaration.desired, drift, { busy, findings });
       if (isLastPass) return;
       if (pass === 1) pending.forEach((one) => this.recordCorrection(one, drift));
-      for (let from = 0; from < pending.length; from += BATCH_SIZE) {
-        if (this.declaration !== declaration) return;
-        const batch = pending.slice(from, from + BATCH_SIZE);
-        await this.applyBatch(session, batch, errors);
-        const dropped = batch.flatMap(({ changes }) => changes.flatMap((change) => change.droppedUser ?? []));
-        await killOrphanedSessions(session, dropped);
-      }
-      // Retry once, because another resource may since have created a dependency such as a role.
-      if (pass === 1) errors.clear();
+      await this.applyPlans(pending, drift, comparison);
     }
   }
 
   private updateReport(
     { revision }: DesiredAccounts,
     { users, databases, digests }: AccountDrift,
-    { errors, isLastPass }: { readonly errors: ReadonlyMap<string, string>; readonly isLastPass: boolean },
+    { busy, findings }: PassResult,
   ): void {
-    const state = (decision: KeyedPlan): DeclaredObjectState[] => {
-      const { key } = decision;
-      const found = buildDeclaredResourceState(decision, { errorMessage: errors.get(key), isLastPass });
+    const isLastPass = findings !== undefined;
+    const { cluster } = this.server.options;
+    const earlier = groupByKey(this.report.users, ({ owner }) => owner);
+    const state = (plan: KeyedPlan): DeclaredObjectState[] => {
+      const { key, owner, definers = [] } = plan;
+      const failure = this.failures.get(key);
+      // The objects of an account are examined in the last pass, and a waiting grant is attempted in every run.
+      if (!isLastPass && !plan.isDatabase && (definers.length > 0 || failure))
+        return earlier.get(owner) ?? [];
+      const found = buildDeclaredResourceState(plan, {
+        failure,
+        cluster,
+        isFinal: isLastPass && !busy.has(key),
+      });
       if (found === undefined) return [];
-      if (found.state === "applied") this.appliedDigests.set(key, digests.get(key) ?? "");
+      if (isFullyApplied(plan)) this.appliedDigests.set(key, digests.get(key) ?? "");
       const corrected = this.corrections.get(key);
-      return [{ ...found, ...(corrected && { corrected }) }];
+      return [{ ...found, ...findings?.get(key), ...(corrected && { corrected }) }];
     };
     this.report = {
       revision,
-      isComplete: isLastPass || this.report.isComplete,
+      isComplete: (isLastPass && busy.size === 0) || this.report.isComplete,
       users: users.flatMap(state),
       databases: databases.flatMap(state),
     };
@@ -166,59 +238,74 @@ export class DeclaredAccountsReconciler {
     });
   }
 
-  /**
-   * Runs all statements in one round trip. If MySQL rejects one, they are rerun individually so that the rest
-   * still apply.
-   * @throws if mysqld does not respond or too few replicas can acknowledge.
-   */
-  private async applyBatch(
-    session: MysqlSession,
-    pending: readonly KeyedPlan[],
-    errors: Map<string, string>,
+  /** Withdrawals go first. @throws if mysqld does not respond or too few replicas can acknowledge. */
+  private async applyPlans(
+    plans: readonly KeyedPlan[],
+    { digests }: AccountDrift,
+    comparison: Comparison,
   ): Promise<void> {
-    await assertReplicasCanAcknowledge(this.server, session);
-    const statements = pending.flatMap(({ changes }) => changes.map(({ sql }) => sql));
-    try {
-      await session.batch(statements, QUERY_TIMEOUT_MS);
-    } catch (error) {
-      if (getMysqlErrorNumber(error) === undefined) throw error;
-      for (const one of pending) await this.applyIndividually(session, one, errors);
-    }
-  }
-
-  private async applyIndividually(
-    session: MysqlSession,
-    { key, changes }: KeyedPlan,
-    errors: Map<string, string>,
-  ): Promise<void> {
-    for (const { sql, description } of changes)
-      try {
-        await session.query(sql, QUERY_TIMEOUT_MS);
-      } catch (error) {
-        const number = getMysqlErrorNumber(error);
-        if (number === undefined) throw error;
-        // Statements before the rejected one have already run in the batch.
-        if (!errors.has(key) && !ALREADY_APPLIED_ERRORS.includes(number))
-          errors.set(key, `MySQL rejected a change (${description}): ${getErrorMessage(error)}`);
+    const { declaration, settled, isolated } = comparison;
+    const session = this.server.session("declared");
+    const withdraws = ({ changes }: KeyedPlan): boolean => changes.some((change) => change.withdraws);
+    const isSingle = (plan: KeyedPlan): boolean =>
+      isolated.has(plan.key) || this.failures.get(plan.key) !== undefined;
+    const inline = plans.filter((plan) => plan.existingDatabase === undefined);
+    const groups = groupByKey(inline, (plan) =>
+      withdraws(plan) ? "first" : isSingle(plan) ? "last" : "batched",
+    );
+    const applyEach = async (group: "first" | "last"): Promise<void> => {
+      for (const plan of groups.get(group) ?? []) {
+        if (this.declaration !== declaration) return;
+        const isNewFailure = this.failures.get(plan.key) === undefined;
+        await this.applyOne("declared", plan, digests.get(plan.key));
+        // A new failure is retried once, because another resource may since have created a role.
+        if (this.failures.get(plan.key) && !isNewFailure) settled.add(plan.key);
       }
+    };
+    await applyEach("first");
+    for (const batch of splitIntoBatches(groups.get("batched") ?? [], BATCH_SIZE)) {
+      if (this.declaration !== declaration) return;
+      await assertReplicasCanAcknowledge(this.server, session);
+      const statements = batch.flatMap(({ changes }) => changes.flatMap(listStatements));
+      await limitLockWaits(session)
+        .batch(statements, QUERY_TIMEOUT_MS)
+        .catch((error: unknown) => {
+          if (!isStatementRejected(error)) throw error;
+          // Some statements have run, so the next pass plans the rest.
+          for (const { key } of batch) isolated.add(key);
+        });
+    }
+    await applyEach("last");
+    for (const plan of plans.filter((one) => one.existingDatabase !== undefined))
+      this.changeDatabase(plan, digests.get(plan.key), declaration);
   }
-}
 
-/**
- * Kills the connections of those `users` that have no account left for any host. MySQL would keep them open
- * with all their privileges.
- */
-async function killOrphanedSessions(session: MysqlSession, users: readonly string[]): Promise<void> {
-  if (users.length === 0) return;
-  const all = quoteStringList(users);
-  const [accounts = [], connections = []] = await session.batch(
-    [
-      `SELECT user user FROM mysql.user WHERE user IN (${all})`,
-      `SELECT id id, user user FROM information_schema.processlist WHERE user IN (${all})`,
-    ],
-    KILL_TIMEOUT_MS,
-  );
-  const orphans = connections.filter(({ user }) => !accounts.some((one) => one["user"] === user));
-  for (const { id } of orphans)
-    await killMysqlConnection((sql) => session.query(sql, KILL_TIMEOUT_MS), Number(id));
+  /** @throws if mysqld does not respond or too few replicas can acknowledge. */
+  private async applyOne(purpose: string, plan: KeyedPlan, digest: string | undefined): Promise<void> {
+    const session = this.server.session(purpose);
+    await assertReplicasCanAcknowledge(this.server, session);
+    const failure = await applyPlan(limitLockWaits(session), plan, {
+      limitMs: plan.isDatabase ? DATABASE_TIMEOUT_MS : QUERY_TIMEOUT_MS,
+      // The guard's next poll repeats this if it fails.
+      onWithdrawn: () => this.server.withdrawals.enforce().catch(() => undefined),
+    });
+    this.failures.record(plan.key, digest, failure);
+  }
+
+  private changeDatabase(plan: KeyedPlan, digest: string | undefined, declaration: Declaration): void {
+    this.changingDatabases.add(plan.key);
+    void this.databaseQueue(async () => {
+      this.resetIfTermEnded();
+      try {
+        if (this.declaration !== declaration) return;
+        await this.applyOne("declaredDatabases", plan, digest);
+        if (!this.failures.isWaitingForLock(plan.key)) this.attemptedDatabases.set(plan.key, digest);
+      } finally {
+        this.changingDatabases.delete(plan.key);
+      }
+    }).then(
+      () => this.reconcile(),
+      (error: unknown) => this.onError(declaration, error),
+    );
+  }
 }

@@ -1,32 +1,61 @@
 /** Builds the state of each declared resource for the controller. */
 import type { AccountsReport, DeclaredObjectState } from "../../../api/wire/accountsReport";
 import type { DesiredAccounts } from "../../../api/wire/users";
-import type { DeclaredResourcePlan } from "./decide";
+import type { PlanFailure } from "./applyPlan";
+import type { DeclaredResourcePlan, PrivilegeChange } from "./change";
+import { listDesiredUsers } from "./detectDrift";
+import { describeLockWait } from "./lockHolder";
 
-/**
- * `errorMessage` describes a statement that MySQL rejected. Returns undefined while the resource is still
- * being applied.
- */
+interface PlanProgress {
+  readonly failure: PlanFailure | undefined;
+  /** No further attempt follows, so a remaining change has had no effect. */
+  readonly isFinal: boolean;
+  /** The cluster's name, for commands in messages. */
+  readonly cluster?: string | undefined;
+}
+
+/** Returns undefined while the resource is still being applied. */
 export function buildDeclaredResourceState(
-  { owner, changes, problem, shouldBeAbsent, hosts, hasPasswords }: DeclaredResourcePlan,
-  { errorMessage, isLastPass }: { readonly errorMessage?: string; readonly isLastPass: boolean },
+  plan: DeclaredResourcePlan,
+  { failure, isFinal, cluster }: PlanProgress,
 ): DeclaredObjectState | undefined {
+  const { owner, changes, shouldBeAbsent, hosts, hasPasswords } = plan;
   const isDone = changes.length === 0;
-  if (!isDone && errorMessage === undefined && !isLastPass) return undefined;
-  const ineffective = isDone
-    ? undefined
-    : `These changes did not take effect in MySQL: ${changes.map(({ description }) => description).join("; ")}`;
-  const reason = [errorMessage ?? ineffective, problem]
-    .flatMap((one) => one ?? [])
-    .join(" ")
-    .slice(0, 1_000);
-  const state = shouldBeAbsent && isDone ? "absent" : reason === "" ? "applied" : "refused";
+  const blocked = failure?.blocked;
+  if (!isDone && !isFinal && !blocked) return undefined;
+  const refusals = listRefusals(plan, failure);
+  const waits = blocked ? [describeLockWait(blocked.description, blocked.holder, cluster)] : [];
+  const why = [...refusals, ...waits].join(" ").slice(0, 1_000);
+  const progress = refusals.length > 0 ? "refused" : blocked ? "blocked" : "applied";
   return {
     owner,
-    state,
-    ...(reason !== "" && { why: reason }),
+    state: shouldBeAbsent && isDone ? "absent" : progress,
+    ...(why !== "" && { why }),
     ...(hasPasswords === true && { hasPasswords }),
     ...(hosts && { hosts }),
+    ...(failure && listPendingPrivileges(failure)),
+  };
+}
+
+function listRefusals(
+  { changes, problem }: DeclaredResourcePlan,
+  failure: PlanFailure | undefined,
+): string[] {
+  const ineffective =
+    changes.length === 0 || failure
+      ? undefined
+      : `These changes did not take effect in MySQL: ${changes.map(({ description }) => description).join("; ")}`;
+  return [failure?.rejection ?? ineffective, problem].flatMap((one) => one ?? []);
+}
+
+function listPendingPrivileges({
+  waitingGrants,
+  delayedRevocations,
+}: PlanFailure): Pick<DeclaredObjectState, "waitingGrants" | "delayedRevocations"> {
+  const list = (all: readonly PrivilegeChange[]): string[] => [...new Set(all.map(({ text }) => text))];
+  return {
+    ...(waitingGrants.length > 0 && { waitingGrants: list(waitingGrants) }),
+    ...(delayedRevocations.length > 0 && { delayedRevocations: list(delayedRevocations) }),
   };
 }
 
@@ -43,8 +72,10 @@ export function retainUnchangedResourceStates(
   if (former === undefined || serialise(former.policy) !== serialise(next.policy))
     return { users: [], databases: [] };
   const same = (kind: "users" | "databases"): DeclaredObjectState[] => {
-    const before = new Map(former[kind].map((one) => [one.owner, serialise(one)]));
-    const kept = next[kind].filter((one) => before.get(one.owner) === serialise(one));
+    const list = (document: DesiredAccounts) =>
+      kind === "users" ? listDesiredUsers(document) : document.databases;
+    const before = new Map(list(former).map((one) => [one.owner, serialise(one)]));
+    const kept = list(next).filter((one) => before.get(one.owner) === serialise(one));
     const owners = new Set(kept.map(({ owner }) => owner));
     return report[kind].filter(({ owner, state }) => state !== "refused" && owners.has(owner));
   };

@@ -24,6 +24,16 @@ const MARK = "/* porpoise holds logins */";
 export const LOGINS_HELD_SQL_CONDITION = `@@global.init_connect LIKE '${MARK}%'`;
 const INIT_CONNECT = `${MARK} DO GET_LOCK(${LOCK}, 2), RELEASE_LOCK(${LOCK}); ${buildFailIfSql(LOGINS_HELD_SQL_CONDITION)}`;
 
+/**
+ * Replaces the statement with this mark in `init_connect`, or removes it if `statement` is empty. The statement must
+ * contain no quote or semicolon. While a switchover holds logins, its own statement has to stay in front (I5).
+ */
+export function buildSetInitConnectPrefixSql(mark: string, statement: string): string {
+  const others = `REGEXP_REPLACE(@@global.init_connect, '/[*] ${mark} [*]/[^;]*;', '')`;
+  if (statement === "") return `SET GLOBAL init_connect=${others}`;
+  return `SET GLOBAL init_connect=CONCAT(IF(${LOGINS_HELD_SQL_CONDITION}, '', '/* ${mark} */ ${statement};'), ${others})`;
+}
+
 /** A user's own `init_connect` is never replaced. In that case clients are rejected instead of held. */
 const MAY_HOLD = `SELECT IF(@@global.init_connect = '', GET_LOCK(${LOCK}, 0), 0) may`;
 const HOLD = [`SET GLOBAL init_connect=${quoteStandardString(INIT_CONNECT)}`, "SET GLOBAL offline_mode=OFF"];

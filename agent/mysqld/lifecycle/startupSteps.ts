@@ -53,6 +53,7 @@ const COMMON_STEPS: readonly StartupStep[] = [
   },
   { activity: "exempting the agent's accounts from password policies", run: exemptOwnAccounts },
   { activity: "setting the options of this MySQL series", run: applyMysqlSeriesOptions },
+  { activity: "reading the withdrawn accounts", run: (server) => server.withdrawals.onMysqldStarted() },
   { activity: "opening the agent's sessions", run: openSessions },
 ];
 

@@ -28,7 +28,7 @@ import { CLIENT_HEAD_START_MS, PrimaryHealthMonitor } from "./monitor";
 import { ReplicationObserver } from "./observer";
 import type { MysqldActionPort } from "./port";
 import { MysqldActionRunner } from "./runner";
-import { DISABLE_OFFLINE_MODE_SQL } from "./actions/follow";
+import { decideReaderAdmission, DISABLE_OFFLINE_MODE_SQL } from "./actions/follow";
 import { stopReplicationThreads } from "./actions/stopReplica";
 
 export type { ManagedMysqldOptions, AccountSecrets } from "../../mysqld/options";
@@ -78,7 +78,15 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
     );
     this.runner = new MysqldActionRunner(this.server, this.monitor, (event) => this.onActionEnd(event));
     this.readers = new FollowerReaders({
-      gate: this.server.lateWriters,
+      gate: {
+        decide: () => decideReaderAdmission(this.server),
+        poll: async () => {
+          const isWaiting = this.observer.snapshot.offline === true && !this.server.withdrawals.isCurrent;
+          if (isWaiting) this.pollWithdrawals();
+          await this.server.lateWriters.poll();
+          return decideReaderAdmission(this.server);
+        },
+      },
       getFollowedTerm: () => this.observer.followedTerm,
       isOpen: () => this.observer.snapshot.offline === false,
       runBetweenActions: (failureMessage, work) => this.runner.runInReceiverLane(failureMessage, work),

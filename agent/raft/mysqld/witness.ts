@@ -43,6 +43,8 @@ export function createWitnessMysqldStub({ supervisorSocket, log }: WitnessMysqld
     setDesiredAccounts: () => "a witness has no mysqld",
     inspectAccounts: () => Promise.reject(new Error("a witness has no accounts")),
     getAccountsReport: () => ({ isComplete: false, users: [], databases: [] }),
+    listWithdrawals: () => Promise.reject(new Error("a witness has no accounts")),
+    followWithdrawals: () => undefined,
     addPasswords: () => 0,
     verificationSession: { runBatch: () => Promise.reject(new Error("a witness has no tables")) },
     diagnosticsSession: { runBatch: () => Promise.reject(new Error("a witness has no mysqld")) },

@@ -2,7 +2,7 @@
  * Delays the logins of one account from one address, with a statement in front of the user's `init_connect`.
  * Unlike an account lock this refuses nobody, changes no data and expires even if the agent dies. Pure.
  */
-import { LOGINS_HELD_SQL_CONDITION } from "../../../mysqld/clients/heldLogins";
+import { buildSetInitConnectPrefixSql } from "../../../mysqld/clients/heldLogins";
 
 export interface LoginDelay {
   /** user@host, as USER() returns it. */
@@ -20,19 +20,14 @@ const SLEEPS = {
   throttle: "SLEEP(4) + SLEEP(4) + SLEEP(4) + SLEEP(2 * RAND())",
 } as const;
 
-const MARK = "/* porpoise delays logins */";
-const CURRENT = "@@global.init_connect";
-const USER_PART = `IF(${CURRENT} LIKE '${MARK}%', SUBSTRING(${CURRENT}, LOCATE(';', ${CURRENT}) + 1), ${CURRENT})`;
+const MARK = "porpoise delays logins";
 
 /** Returns the statement that replaces all earlier delays. The first delay that matches a login applies. */
 export function buildSetLoginDelaysSql(delays: readonly LoginDelay[]): string {
-  if (delays.length === 0) return `SET GLOBAL init_connect=${USER_PART}`;
   const cases = delays.map(({ client, kind, untilMs }) => {
     // In hexadecimal, because the statement runs under the user's sql_mode and character set.
     const isClient = `CAST(USER() AS BINARY) = 0x${Buffer.from(client).toString("hex")}`;
     return `WHEN ${isClient} AND UNIX_TIMESTAMP() < ${Math.ceil(untilMs / 1_000)} THEN ${SLEEPS[kind]}`;
   });
-  const delay = `${MARK} DO CASE ${cases.join(" ")} END;`;
-  // While a switchover holds logins, its own statement has to stay in front (I5).
-  return `SET GLOBAL init_connect=CONCAT(IF(${LOGINS_HELD_SQL_CONDITION}, '', '${delay}'), ${USER_PART})`;
+  return buildSetInitConnectPrefixSql(MARK, cases.length === 0 ? "" : `DO CASE ${cases.join(" ")} END`);
 }

@@ -44,6 +44,7 @@ import { disableSemiSyncSource } from "./disarm";
 import { subtractHarmlessGtids } from "./harmless";
 import { awaitApplierCatchUp } from "./awaitCatchUp";
 import { closeMysqldToClients } from "../../../mysqld/clients/gate";
+import type { ReaderAdmission } from "../../../mysqld/clients/lateWriters";
 import { removeRemoteChannelIfPresent, subtractRemoteClusterGtids } from "./remoteCluster";
 import { stopReplicationThreads } from "./stopReplica";
 
@@ -194,9 +195,17 @@ async function canStayConnected(context: MysqldActionContext, action: FollowActi
   return findErrantGtids(received, { ...action, term: context.term }) === "";
 }
 
-/** A member to which writers may still be routed accepts readers only later (followerReaders.ts). */
+/**
+ * A member to which writers may still be routed, or that may have missed the withdrawal of an account, accepts
+ * readers only later (followerReaders.ts).
+ */
+export function decideReaderAdmission({ lateWriters, withdrawals }: MysqldServer): ReaderAdmission {
+  const admission = lateWriters.decide();
+  return admission === "admit" && !withdrawals.isCurrent ? "unknown" : admission;
+}
+
 async function acceptReaders(context: MysqldActionContext): Promise<void> {
-  if (context.server.lateWriters.decide() === "admit") await context.query(DISABLE_OFFLINE_MODE_SQL);
+  if (decideReaderAdmission(context.server) === "admit") await context.query(DISABLE_OFFLINE_MODE_SQL);
 }
 
 /** A leader that published itself may have stepped down before it closed. An armed one has been fenced. */

@@ -1,0 +1,148 @@
+/** Runs the statements of one resource, and decides what a failed statement holds up. */
+import { getScopeDatabase, ACCOUNT_DATABASES, GLOBAL_SCOPE } from "../../../api/mysql/scopes";
+import { getErrorMessage } from "../../../utils/errorMessage";
+import {
+  ER_LOCK_WAIT_TIMEOUT,
+  getMysqlErrorNumber,
+  isStatementRejected,
+  killMysqlConnection,
+  type MysqlSession,
+} from "../../mysqld/connections/session";
+import {
+  abandonWithdrawals,
+  beginWithdrawals,
+  completeWithdrawals,
+  NO_SUCH_TABLE,
+} from "../withdrawal/table";
+import type { DeclaredStateChange, KeyedPlan, PrivilegeChange } from "./change";
+import { findLockHolder, type LockHolder } from "./lockHolder";
+
+type Session = Pick<MysqlSession, "query" | "batch">;
+
+/** Clients queue behind a statement that waits for a metadata lock. This is the shortest wait that MySQL offers. */
+const LIMIT_LOCK_WAITS_SQL = "SET SESSION lock_wait_timeout=1, innodb_lock_wait_timeout=1";
+/** Errors from repeating CREATE USER, DROP USER, CREATE DATABASE, DROP DATABASE or REVOKE. */
+const ALREADY_APPLIED_ERRORS: readonly (number | undefined)[] = [1396, 1007, 1008, 1141, 1147, 1403];
+
+/** Why some of a resource's changes were not made. */
+export interface PlanFailure {
+  /** MySQL's first error, other than a missing table or a lock wait. */
+  readonly rejection?: string;
+  readonly blocked?: BlockedChange;
+  /** The grants whose table does not exist. */
+  readonly waitingGrants: readonly PrivilegeChange[];
+  readonly delayedRevocations: readonly PrivilegeChange[];
+}
+
+export interface BlockedChange {
+  readonly description: string;
+  /** The databases in which the statement takes locks. */
+  readonly databases: readonly string[];
+  readonly holder: LockHolder | undefined;
+}
+
+/** Returns a view of the session whose statements wait only briefly for locks. */
+export function limitLockWaits(session: Session): Session {
+  const batch: Session["batch"] = async (statements, limitMs) =>
+    (await session.batch([LIMIT_LOCK_WAITS_SQL, ...statements], limitMs)).slice(1);
+  return { batch, query: async (sql, limitMs) => (await batch([sql], limitMs))[0] ?? [] };
+}
+
+export const listStatements = ({ sql, followUpSql }: DeclaredStateChange): string[] =>
+  followUpSql === undefined ? [sql] : [sql, followUpSql];
+
+/** A role or a global grant may replace any privilege. Any other grant replaces only those in its database. */
+const mayReplace = (grant: PrivilegeChange, revocation: PrivilegeChange): boolean =>
+  grant.scope === GLOBAL_SCOPE ||
+  grant.scope === revocation.scope ||
+  (getScopeDatabase(grant.scope) ?? false) === getScopeDatabase(revocation.scope);
+
+/**
+ * `onWithdrawn` is called once the withdrawal of access has been recorded for the other members. Returns undefined
+ * if every statement succeeded.
+ * @throws if mysqld does not respond
+ */
+export async function applyPlan(
+  session: Session,
+  plan: KeyedPlan,
+  { limitMs, onWithdrawn }: { readonly limitMs: number; readonly onWithdrawn: () => Promise<void> },
+): Promise<PlanFailure | undefined> {
+  const failed: FailedChange[] = [];
+  const delayedRevocations: PrivilegeChange[] = [];
+  /** Whether each withdrawal that was begun has succeeded. */
+  const withdrawals = new Map<DeclaredStateChange, boolean>();
+  for (const change of plan.changes) {
+    const { revokes, withdraws } = change;
+    if (failed.some((earlier) => dependsOn(change, earlier.change, plan))) {
+      if (revokes) delayedRevocations.push(revokes);
+      continue;
+    }
+    try {
+      if (withdraws) await beginWithdrawals(session, [withdraws]).then(() => withdrawals.set(change, false));
+      await session.batch(listStatements(change), limitMs);
+      if (withdraws) withdrawals.set(change, true);
+    } catch (error) {
+      if (!isStatementRejected(error)) throw error;
+      failed.push(...(await classifyFailure(session, plan, { change, error })));
+    }
+  }
+  if ([...withdrawals.values()].includes(true)) await completeWithdrawals(session).then(onWithdrawn);
+  else if (withdrawals.size > 0) await abandonWithdrawals(session);
+  if (failed.length === 0) return undefined;
+  return {
+    rejection: failed.find((one) => one.rejection)?.rejection,
+    blocked: failed.find((one) => one.blocked)?.blocked,
+    waitingGrants: failed.flatMap((one) => one.waitingGrant ?? []),
+    delayedRevocations,
+  };
+}
+
+/** The statements for a database build on each other, as do those for a password. */
+function dependsOn(
+  change: DeclaredStateChange,
+  earlier: DeclaredStateChange,
+  { isDatabase }: KeyedPlan,
+): boolean {
+  if (isDatabase || (change.setsPassword && earlier.setsPassword)) return true;
+  return (
+    change.revokes !== undefined && earlier.grants !== undefined && mayReplace(earlier.grants, change.revokes)
+  );
+}
+
+interface FailedChange extends Pick<PlanFailure, "rejection" | "blocked"> {
+  readonly change: DeclaredStateChange;
+  readonly waitingGrant?: PrivilegeChange;
+}
+
+/** Returns nothing if the change had already been made. */
+async function classifyFailure(
+  session: Session,
+  plan: KeyedPlan,
+  { change, error }: { readonly change: DeclaredStateChange; readonly error: unknown },
+): Promise<FailedChange[]> {
+  const number = getMysqlErrorNumber(error);
+  if (ALREADY_APPLIED_ERRORS.includes(number)) return [];
+  if (number === ER_LOCK_WAIT_TIMEOUT)
+    return [{ change, blocked: await explainLockWait(session, plan, change) }];
+  if (change.grants && number === NO_SUCH_TABLE) return [{ change, waitingGrant: change.grants }];
+  return [
+    { change, rejection: `MySQL rejected a change (${change.description}): ${getErrorMessage(error)}` },
+  ];
+}
+
+/** An account must not keep its access by holding a lock, so its own session is ended at once. */
+async function explainLockWait(
+  session: Session,
+  { existingDatabase }: KeyedPlan,
+  { description, grants, withdraws }: DeclaredStateChange,
+): Promise<BlockedChange> {
+  const granted = grants && getScopeDatabase(grants.scope);
+  const databases =
+    existingDatabase === undefined
+      ? [...ACCOUNT_DATABASES, ...(granted ? [granted] : [])]
+      : [existingDatabase];
+  const holder = await findLockHolder(session, databases);
+  if (holder && holder.user === withdraws?.user)
+    await killMysqlConnection((sql) => session.query(sql), holder.id);
+  return { description, databases, holder };
+}

@@ -1,0 +1,53 @@
+/**
+ * Plans the removal of accounts that are no longer declared. Views, routines, triggers and events fail without
+ * their definer, so an account that defines any is closed instead of dropped (docs/adr/0117).
+ */
+import { isUnsafePrivilege } from "../../../api/mysql/grantRules";
+import { UNUSABLE_PASSWORD_HASH } from "../../../api/mysql/passwordHash";
+import { quoteAccount } from "../../../api/mysql/quote";
+import type { DesiredUser } from "../../../api/wire/users";
+import { hostIncludes } from "../hosts";
+import type { DeclaredStateChange } from "./change";
+import { planAccountUpdate } from "./changes";
+import type { ExistingMysqlAccount, MysqlAccountState } from "./mysqlAccounts";
+import { planRoleRevocation, withGrantees } from "./privilegeChanges";
+
+export function planAccountDrop(account: ExistingMysqlAccount): DeclaredStateChange {
+  const name = quoteAccount(account.user, account.host);
+  return {
+    sql: `DROP USER IF EXISTS ${name}`,
+    description: `${name} dropped`,
+    withdraws: withGrantees(account),
+  };
+}
+
+/** `declared` lists the user's desired accounts, and is empty if the user is to be dropped. */
+export function planKeptDefiner(
+  account: ExistingMysqlAccount,
+  declared: readonly MysqlAccountState[],
+  { owner, isTenant }: DesiredUser,
+): readonly DeclaredStateChange[] {
+  const { host } = account;
+  // MySQL would prefer a locked, more specific account to the declared one, and refuse its clients.
+  const wider = declared.find((one) => hostIncludes(one.host, host));
+  if (wider) return planAccountUpdate({ ...wider, host }, account, owner);
+  // A session gets the database privileges of every namesake that matches its host, so these follow the spec.
+  const [sibling] = declared;
+  const dynamicPrivileges = [...account.dynamicPrivileges].filter(
+    ([name]) => !isTenant && !isUnsafePrivilege(name),
+  );
+  const closed: MysqlAccountState = {
+    ...(sibling ?? { ...account, dynamicPrivileges: new Map(dynamicPrivileges) }),
+    host,
+    hashes: [UNUSABLE_PASSWORD_HASH],
+    tls: "",
+    locked: true,
+    isClosed: true,
+    sealedLogin: undefined,
+    compromisedAt: undefined,
+  };
+  return [
+    ...planAccountUpdate(closed, sibling ? account : { ...account, routines: [] }, owner),
+    ...account.grantees.map((grantee) => planRoleRevocation(quoteAccount(account.user, host), grantee)),
+  ];
+}

@@ -1,0 +1,221 @@
+/**
+ * Ends the sessions of accounts that have lost access, which MySQL would keep open with their privileges. Until
+ * a replica has applied the change, it also refuses the account's new connections. Nothing here writes to the
+ * database, so it cannot create an errant transaction or stop an applier (docs/adr/0117).
+ */
+import { readFile, rename, writeFile } from "node:fs/promises";
+import { countSchema, listSchema, objectSchema, parseWireMessageJson } from "../../../api/wire/schema";
+import { WITHDRAWAL_SCHEMA, type Withdrawal, type WithdrawalsResponse } from "../../../api/wire/withdrawals";
+import { getErrorMessage } from "../../../utils/errorMessage";
+import { groupByKey } from "../../../utils/groupBy";
+import { parseProcesslistRow, type ProcesslistRow } from "../../mysqld/clients/processlist";
+import {
+  buildLoginRefusal,
+  buildSetLoginRefusalSql,
+  findLoginRefusal,
+} from "../../mysqld/clients/refusedLogins";
+import {
+  isStatementRejected,
+  killMysqlConnection,
+  type MysqlSession,
+} from "../../mysqld/connections/session";
+import { createSerialQueue } from "../../runtime/serialQueue";
+import { mayMatchClient } from "../hosts";
+import { readWithdrawals } from "./table";
+
+/** Access must end within five seconds, and a replica cluster's replica is two polls away from the change. */
+export const WITHDRAWAL_POLL_INTERVAL_MS = 2_000;
+/** A member that has not heard from the primary for this long may have missed a withdrawal. */
+const STALE_AFTER_MS = 2.5 * WITHDRAWAL_POLL_INTERVAL_MS;
+const QUERY_TIMEOUT_MS = 5_000;
+
+/** What a restarted agent needs to know. */
+const GUARD_STATE = objectSchema({
+  /** The sessions of all withdrawals up to this serial have been ended. */
+  handledSerial: countSchema,
+  /** The primary's withdrawals that this member has not applied yet. */
+  unapplied: listSchema(WITHDRAWAL_SCHEMA),
+});
+interface GuardState {
+  readonly handledSerial: number;
+  readonly unapplied: readonly Withdrawal[];
+}
+
+/** Resolves to undefined if this member is the primary. Rejects if no primary responds. */
+export type FetchWithdrawals = (after: number) => Promise<WithdrawalsResponse | undefined>;
+
+export interface WithdrawalGuardDependencies {
+  readonly session: () => Pick<MysqlSession, "query" | "batch" | "row">;
+  /** A file that lasts as long as the pod. */
+  readonly stateFile: () => string;
+  /** Runs a change of `init_connect` while no switchover is using it. */
+  readonly changeInitConnect: (change: () => Promise<void>) => Promise<void>;
+  readonly log: (text: string, fields: Record<string, unknown>) => void;
+}
+
+export class WithdrawalGuard {
+  /** Unset in a cluster without peers. */
+  fetchFromPrimary: FetchWithdrawals | undefined;
+  private state: GuardState | undefined;
+  private readonly serialise = createSerialQueue();
+  /** The executed GTID set at the last successful check, so that an idle server is not queried. */
+  private checkedGtids: string | undefined;
+  private fetchedAt = -Infinity;
+  private isPolling = false;
+  /** Sessions that were still logging in, and so may have read the account before it changed. */
+  private lateLogins: ReadonlyMap<number, readonly Withdrawal[]> = new Map();
+
+  constructor(private readonly dependencies: WithdrawalGuardDependencies) {}
+
+  /** Whether this member may open to readers, because it enforces the primary's recent withdrawals. */
+  get isCurrent(): boolean {
+    return !this.fetchFromPrimary || performance.now() - this.fetchedAt < STALE_AFTER_MS;
+  }
+
+  /** Call this when mysqld has started and has no clients yet. @throws Error if mysqld does not respond */
+  onMysqldStarted(): Promise<void> {
+    return this.serialise(async () => {
+      // A damaged table must not prevent a start. The polls report it.
+      const earlier = await readWithdrawals(this.dependencies.session(), 0).catch((error: unknown) => {
+        if (!isStatementRejected(error)) throw error;
+        return [];
+      });
+      await this.save({ handledSerial: getLatestSerial(earlier, 0), unapplied: [] });
+      this.lateLogins = new Map();
+      this.fetchedAt = -Infinity;
+    });
+  }
+
+  /** Answers a replica. @throws the server's error */
+  async list(after: number): Promise<readonly Withdrawal[]> {
+    const isKnown = this.checkedGtids !== undefined && after >= (this.state?.handledSerial ?? Infinity);
+    return isKnown ? [] : readWithdrawals(this.dependencies.session(), after);
+  }
+
+  /** Never rejects. */
+  async poll(executedGtids: string): Promise<void> {
+    if (this.isPolling) return;
+    this.isPolling = true;
+    try {
+      const { handledSerial, unapplied } = await this.serialise(() => this.load());
+      const fetched = await this.fetchFromPrimary?.(handledSerial).catch(() => NO_PRIMARY);
+      const news = fetched?.withdrawals ?? [];
+      const hasWork = news.length + unapplied.length + this.lateLogins.size > 0;
+      // With nothing to refuse, a failure to read the local table must not keep readers out.
+      if (fetched?.isPrimary !== false && !hasWork) this.fetchedAt = performance.now();
+      if (hasWork || executedGtids !== this.checkedGtids) await this.enforce(fetched);
+      this.checkedGtids = executedGtids;
+      if (fetched?.isPrimary !== false) this.fetchedAt = performance.now();
+    } catch (error) {
+      // Without an error number, mysqld did not respond because it is starting or has exited.
+      if (isStatementRejected(error))
+        this.dependencies.log("failed to end the sessions of withdrawn accounts", {
+          error: getErrorMessage(error),
+        });
+    } finally {
+      this.isPolling = false;
+    }
+  }
+
+  /** Restores the refusal of logins after `init_connect` has been set. @throws the server's error */
+  reapplyRefusals(): Promise<void> {
+    return this.serialise(async () => {
+      const { unapplied } = await this.load();
+      if (unapplied.length > 0) await this.refuseLogins(unapplied);
+    });
+  }
+
+  /** `fetched` is undefined on the primary. @throws the server's error */
+  enforce(fetched?: WithdrawalsResponse): Promise<void> {
+    return this.serialise(async () => {
+      const before = await this.load();
+      const applied = await readWithdrawals(this.dependencies.session(), before.handledSerial);
+      const next = advanceGuardState(before, { applied, fetched });
+      // An account is refused before its sessions are ended, and admitted again only afterwards.
+      const refused = [...before.unapplied, ...next.unapplied];
+      if (refused.length > 0 || this.checkedGtids === undefined) await this.refuseLogins(refused);
+      await this.endSessions([...applied, ...next.unapplied]);
+      if (before.unapplied.length > 0) await this.refuseLogins(next.unapplied);
+      if (JSON.stringify(next) !== JSON.stringify(before)) await this.save(next);
+    });
+  }
+
+  private async refuseLogins(accounts: readonly Withdrawal[]): Promise<void> {
+    const session = this.dependencies.session();
+    const refusal = buildLoginRefusal(accounts);
+    const { present } = await session.row("SELECT @@global.init_connect present", QUERY_TIMEOUT_MS);
+    if (findLoginRefusal(String(present)) === refusal) return;
+    await this.dependencies.changeInitConnect(async () => {
+      await session.query(buildSetLoginRefusalSql(refusal), QUERY_TIMEOUT_MS);
+    });
+  }
+
+  private async endSessions(withdrawals: readonly Withdrawal[]): Promise<void> {
+    if (withdrawals.length + this.lateLogins.size === 0) return;
+    const query = (sql: string) => this.dependencies.session().query(sql, QUERY_TIMEOUT_MS);
+    const sessions = (await query("SHOW PROCESSLIST")).map(parseProcesslistRow);
+    const { ended, lateLogins } = selectWithdrawnSessions(sessions, withdrawals, this.lateLogins);
+    for (const { id } of ended) await killMysqlConnection(query, id);
+    this.lateLogins = lateLogins;
+    if (ended.length === 0) return;
+    const users = [...new Set(ended.map(({ user }) => user))];
+    this.dependencies.log("ended the sessions of accounts that have lost access", {
+      users,
+      count: ended.length,
+    });
+  }
+
+  private async load(): Promise<GuardState> {
+    if (this.state) return this.state;
+    const text = await readFile(this.dependencies.stateFile(), "utf8").catch(() => "");
+    const stored = parseWireMessageJson(GUARD_STATE, text);
+    return (this.state = typeof stored === "string" ? { handledSerial: 0, unapplied: [] } : stored);
+  }
+
+  /** If the file cannot be written, a restarted agent only ends some sessions again. */
+  private async save(state: GuardState): Promise<void> {
+    this.state = state;
+    const file = this.dependencies.stateFile();
+    await writeFile(`${file}.new`, JSON.stringify(state))
+      .then(() => rename(`${file}.new`, file))
+      .catch((error: unknown) =>
+        this.dependencies.log("failed to save the withdrawn accounts", { error: getErrorMessage(error) }),
+      );
+  }
+}
+
+const NO_PRIMARY: WithdrawalsResponse = { isPrimary: false, withdrawals: [] };
+
+const getLatestSerial = (withdrawals: readonly Withdrawal[], atLeast: number): number =>
+  withdrawals.reduce((latest, { serial }) => Math.max(latest, serial), atLeast);
+
+/** Only a primary's answer replaces the known withdrawals. Pure. */
+export function advanceGuardState(
+  before: GuardState,
+  { applied, fetched }: { readonly applied: readonly Withdrawal[]; readonly fetched?: WithdrawalsResponse },
+): GuardState {
+  const handledSerial = getLatestSerial(applied, before.handledSerial);
+  const known = fetched?.isPrimary === false ? before.unapplied : (fetched?.withdrawals ?? []);
+  return { handledSerial, unapplied: known.filter(({ serial }) => serial > handledSerial) };
+}
+
+/** `earlier` holds the withdrawals that happened while each session was logging in. Pure. */
+export function selectWithdrawnSessions(
+  sessions: readonly ProcesslistRow[],
+  withdrawals: readonly Withdrawal[],
+  earlier: ReadonlyMap<number, readonly Withdrawal[]>,
+): { readonly ended: ProcesslistRow[]; readonly lateLogins: Map<number, readonly Withdrawal[]> } {
+  const byUser = groupByKey(withdrawals, ({ user }) => user);
+  const ended = sessions.filter(
+    ({ id, user, host, command }) =>
+      command !== "Killed" &&
+      [...(byUser.get(user) ?? []), ...(earlier.get(id) ?? [])].some(
+        (one) => one.user === user && mayMatchClient(one.host, host),
+      ),
+  );
+  const lateLogins = sessions
+    .filter(({ user }) => user === "unauthenticated user")
+    .map(({ id }) => [id, [...(earlier.get(id) ?? []), ...withdrawals]] as const)
+    .filter(([, missed]) => missed.length > 0);
+  return { ended, lateLogins: new Map(lateLogins) };
+}
