@@ -129,7 +129,7 @@ const rules = [
     "quickstart/",
     "sandbox/",
   ]),
-  confinePackage("valibot", ["api/wire/"]),
+  confinePackage("valibot", ["api/wire/", "agent/store/"]),
   confinePackage("express", ["agent/http/", "test/"]),
   confinePackage("@aws-sdk|@smithy|@azure|google-auth-library", ["workloads/store/", "test/"]),
 ];

@@ -1,15 +1,8 @@
+import pTimeout from "p-timeout";
+
 /** Rejects with `createError()` after `limitMs`. The work is not cancelled. */
-export async function withTimeout<T>(
-  work: Promise<T>,
-  limitMs: number,
-  createError: () => Error,
-): Promise<T> {
-  let timer: NodeJS.Timeout | undefined;
-  const limit = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(createError()), limitMs);
-  });
-  return Promise.race([work, limit]).finally(() => clearTimeout(timer));
-}
+export const withTimeout = <T>(work: Promise<T>, limitMs: number, createError: () => Error): Promise<T> =>
+  pTimeout(work, { milliseconds: Math.max(1, limitMs), fallback: () => Promise.reject(createError()) });
 
 /**
  * Starts a time budget that several waits share, and returns a getter for the remaining milliseconds. The

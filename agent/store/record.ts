@@ -4,12 +4,13 @@
  * An invalid file is never treated as empty. A member that forgets its vote or term could vote twice (I3,
  * I4), so the agent refuses to start and reports why.
  */
+import * as v from "valibot";
 import { renameKeys } from "../../utils/renameKeys";
 import { buildSoleMemberState } from "../raft/core/quorumLoss";
 import { NO_UNACKNOWLEDGED_TAIL } from "../raft/core/startWithTail";
 import { createDurableRaftState } from "../raft/core/state";
-import { parseGtidSet } from "../../api/mysql/gtid";
-import type { RaftConfiguration, DurableRaftState, RemovedVoter } from "../raft/core/types";
+import { isGtidSetText } from "../../api/mysql/gtid";
+import type { DurableRaftState } from "../raft/core/types";
 
 /** Determines whether the data can be trusted after a power loss (protocol.md, Power loss). */
 export interface HostBootRecord {
@@ -133,6 +134,51 @@ export function formatAgentStateRecord({ format, host, durable }: AgentStateReco
   return end < 0 ? text : text.slice(0, end).padEnd(DISK_SECTOR_BYTES) + text.slice(end);
 }
 
+const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
+const memberId = v.pipe(v.string(), v.nonEmpty());
+const strings = v.array(v.string());
+const trueOrAbsent = v.fallback(v.optional(v.literal(true)), undefined);
+
+const STORED_RECORD = v.object({
+  format: v.literal(1),
+  durable: v.object({
+    memberId,
+    clusterId: v.string(),
+    former: strings,
+    term: count,
+    vote: v.optional(memberId),
+    config: v.optional(
+      v.object({
+        term: count,
+        version: count,
+        voters: strings,
+        witnesses: strings,
+        k: count,
+        lossy: trueOrAbsent,
+      }),
+    ),
+    ledTerm: count,
+    tail: v.boolean(),
+    uncut: v.boolean(),
+    lossy: trueOrAbsent,
+    receivedTerm: count,
+    abstain: v.boolean(),
+    cloning: v.boolean(),
+    recoverable: trueOrAbsent,
+    quarantined: v.custom<string>(isGtidSetText, "Invalid GTID set"),
+    serverUuids: strings,
+    knownUuids: strings,
+    left: v.array(v.object({ member: memberId, address: v.string() })),
+    patienceMs: v.optional(count),
+  }),
+  host: v.object({
+    bootId: v.string(),
+    relaxed: v.boolean(),
+    running: v.boolean(),
+    oldAccounts: trueOrAbsent,
+  }),
+});
+
 /** @throws CorruptStateError naming the first invalid field. */
 export function parseAgentStateRecord(text: string): AgentStateRecord {
   let parsed: unknown;
@@ -141,12 +187,35 @@ export function parseAgentStateRecord(text: string): AgentStateRecord {
   } catch (cause) {
     throw new CorruptStateError("is not JSON", cause);
   }
-  const root = requireObject(parsed, "state");
-  if (root["format"] !== 1)
-    throw new CorruptStateError(
-      `has format ${JSON.stringify(root["format"])}, but only format 1 is supported`,
-    );
-  return { format: 1, durable: parseDurableState(root["durable"]), host: parseHostRecord(root["host"]) };
+  const result = v.safeParse(STORED_RECORD, parsed, { abortEarly: true });
+  if (!result.success) {
+    const [issue] = result.issues;
+    throw new CorruptStateError(`is invalid at "${v.getDotPath(issue) ?? "."}" (${issue.message})`);
+  }
+  const { format, durable, host } = result.output;
+  const { former, ledTerm, tail, uncut, lossy, quarantined, left, patienceMs, ...unchanged } = durable;
+  return {
+    format,
+    durable: {
+      ...unchanged,
+      vote: unchanged.vote,
+      config: unchanged.config,
+      formerClusterIds: former,
+      lastWonTerm: ledTerm,
+      mayHaveTail: tail,
+      isTailCommitted: uncut,
+      ...(lossy && { wasAsyncLeader: true }),
+      errantGtids: quarantined,
+      removedVoters: left,
+      votePromiseMs: patienceMs,
+    },
+    host: {
+      bootId: host.bootId,
+      isDurabilityRelaxed: host.relaxed,
+      mayBeRunning: host.running,
+      ...(host.oldAccounts && { hasRestoredPasswords: true }),
+    },
+  };
 }
 
 /** The volume's state cannot be trusted. An administrator must restore the file or replace the volume. */
@@ -159,103 +228,4 @@ export class CorruptStateError extends Error {
       { cause },
     );
   }
-}
-
-function parseDurableState(value: unknown): DurableRaftState {
-  const fields = requireObject(value, "durable");
-  return {
-    memberId: readNonEmptyString(fields, "memberId"),
-    clusterId: readString(fields, "clusterId"),
-    formerClusterIds: readStrings(fields, "former"),
-    term: readNonNegativeInteger(fields, "term"),
-    vote: fields["vote"] === undefined ? undefined : readNonEmptyString(fields, "vote"),
-    config: fields["config"] === undefined ? undefined : parseConfiguration(fields["config"]),
-    lastWonTerm: readNonNegativeInteger(fields, "ledTerm"),
-    mayHaveTail: readBoolean(fields, "tail"),
-    isTailCommitted: readBoolean(fields, "uncut"),
-    ...(fields["lossy"] === true && { wasAsyncLeader: true }),
-    receivedTerm: readNonNegativeInteger(fields, "receivedTerm"),
-    abstain: readBoolean(fields, "abstain"),
-    cloning: readBoolean(fields, "cloning"),
-    ...(fields["recoverable"] === true && { recoverable: true }),
-    errantGtids: readGtidSet(fields, "quarantined"),
-    serverUuids: readStrings(fields, "serverUuids"),
-    knownUuids: readStrings(fields, "knownUuids"),
-    removedVoters: parseRemovedVoters(fields["left"]),
-    votePromiseMs:
-      fields["patienceMs"] === undefined ? undefined : readNonNegativeInteger(fields, "patienceMs"),
-  };
-}
-
-function parseRemovedVoters(value: unknown): readonly RemovedVoter[] {
-  if (!Array.isArray(value)) throw new CorruptStateError('has no list in "left"');
-  return value.map((one) => {
-    const fields = requireObject(one, "left");
-    return { member: readNonEmptyString(fields, "member"), address: readString(fields, "address") };
-  });
-}
-
-function parseConfiguration(value: unknown): RaftConfiguration {
-  const fields = requireObject(value, "config");
-  return {
-    term: readNonNegativeInteger(fields, "term"),
-    version: readNonNegativeInteger(fields, "version"),
-    voters: readStrings(fields, "voters"),
-    witnesses: readStrings(fields, "witnesses"),
-    k: readNonNegativeInteger(fields, "k"),
-    ...(fields["lossy"] === true && { lossy: true }),
-  };
-}
-
-function parseHostRecord(value: unknown): HostBootRecord {
-  const fields = requireObject(value, "host");
-  const old = fields["oldAccounts"] === true && { hasRestoredPasswords: true as const };
-  return {
-    bootId: readString(fields, "bootId"),
-    isDurabilityRelaxed: readBoolean(fields, "relaxed"),
-    mayBeRunning: readBoolean(fields, "running"),
-    ...old,
-  };
-}
-
-type Fields = Readonly<Record<string, unknown>>;
-
-function requireObject(value: unknown, name: string): Fields {
-  if (typeof value === "object" && value !== null && !Array.isArray(value)) return value as Fields;
-  throw new CorruptStateError(`has no object "${name}"`);
-}
-
-function readField<T>(fields: Fields, name: string, kind: string, is: (value: unknown) => value is T): T {
-  const value = fields[name];
-  if (is(value)) return value;
-  throw new CorruptStateError(`has ${JSON.stringify(value)} in "${name}", expected ${kind}`);
-}
-
-const isText = (value: unknown): value is string => typeof value === "string";
-const isTexts = (value: unknown): value is readonly string[] => Array.isArray(value) && value.every(isText);
-const isTerm = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
-const isFlag = (value: unknown): value is boolean => typeof value === "boolean";
-
-const readString = (fields: Fields, name: string): string => readField(fields, name, "a string", isText);
-const readStrings = (fields: Fields, name: string): readonly string[] =>
-  readField(fields, name, "a list of strings", isTexts);
-const readNonNegativeInteger = (fields: Fields, name: string): number =>
-  readField(fields, name, "a non-negative integer", isTerm);
-const readBoolean = (fields: Fields, name: string): boolean =>
-  readField(fields, name, "true or false", isFlag);
-
-function readNonEmptyString(fields: Fields, name: string): string {
-  const value = readString(fields, name);
-  if (value === "") throw new CorruptStateError(`has an empty "${name}"`);
-  return value;
-}
-
-function readGtidSet(fields: Fields, name: string): string {
-  const value = readString(fields, name);
-  try {
-    parseGtidSet(value);
-  } catch (cause) {
-    throw new CorruptStateError(`has an invalid GTID set in "${name}"`, cause);
-  }
-  return value;
 }

@@ -55,12 +55,12 @@ test("the restore marker applies only until the member first joins a cluster", a
 test.each<[string, (text: string) => string, RegExp]>([
   ["empty file", () => "", /not JSON/],
   ["half a file", (text) => text.slice(0, 80), /not JSON/],
-  ["a later format", (text) => text.replace('"format": 1', '"format": 2'), /format 2/],
-  ["no term", (text) => text.replace('"term"', '"trem"'), /"term", expected a non-negative integer/],
-  ["a negative term", (text) => text.replace('"term": 0', '"term": -1'), /-1 in "term"/],
+  ["a later format", (text) => text.replace('"format": 1', '"format": 2'), /"format" .*received 2/],
+  ["no term", (text) => text.replace('"term"', '"trem"'), /invalid at "durable.term"/],
+  ["a negative term", (text) => text.replace('"term": 0', '"term": -1'), /"durable.term" .*received -1/],
   ["no member id", (text) => text.replace(/"memberId": "[^"]*"/, '"memberId": ""'), /memberId/],
   ["no GTID set", (text) => text.replace('"quarantined": ""', '"quarantined": "x"'), /quarantined/],
-  ["a list", () => "[]", /no object "state"/],
+  ["a list", () => "[]", /invalid at "format"/],
 ])("a corrupt state.json (%s) prevents startup and is left unchanged", async (_name, change, message) => {
   await openAgentStateStore(directory, "shop-0");
   const broken = change(await readFile(file(), "utf8"));

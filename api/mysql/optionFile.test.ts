@@ -1,6 +1,5 @@
 /** Tests realistic my.cnf files: from Debian, from Windows, and pasted fragments. */
 import { describe, expect, test } from "vitest";
-import { decodeTextFile } from "./fileText";
 import { parseOptionFile } from "./optionFile";
 
 const read = (...lines: readonly string[]) => parseOptionFile(lines.join("\n"), "9.7");
@@ -64,16 +63,8 @@ test("accepts a fragment without groups, but ignores options before the first gr
   ]);
 });
 
-test("reads option files in every common encoding and line ending", () => {
+test("reads option files with Windows and classic Mac line endings", () => {
   const text = "[mysqld]\r\nmax_connections=500\r\n# ü\r\n";
-  const utf16 = Buffer.from(text, "utf16le");
-  const marked = (mark: number[], bytes: Buffer) => Buffer.concat([Buffer.from(mark), bytes]);
-  const files = [
-    ...[Buffer.from(text), marked([0xef, 0xbb, 0xbf], Buffer.from(text)), Buffer.from(text, "latin1")],
-    ...[utf16, marked([0xff, 0xfe], utf16), Buffer.from(utf16).swap16()],
-    marked([0xfe, 0xff], Buffer.from(utf16).swap16()),
-  ];
-  expect(new Set(files.map((file) => decodeTextFile(file)))).toEqual(new Set([text]));
   expect(parseOptionFile(text, "9.7").options).toEqual([{ line: 2, name: "max_connections", value: "500" }]);
   expect(parseOptionFile(text.replaceAll("\r\n", "\r"), "9.7").options).toHaveLength(1);
 });

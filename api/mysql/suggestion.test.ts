@@ -1,7 +1,8 @@
+import { distance as computeEditDistance } from "fastest-levenshtein";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { MYSQL_OPTION_NAMES } from "./options";
-import { computeEditDistance, suggestOptionRemedy } from "./suggestion";
+import { suggestOptionRemedy } from "./suggestion";
 
 test.each([
   ["expire_logs_days", "Use binlog_expire_logs_seconds."],
@@ -19,15 +20,5 @@ test("the suggestion for a typo is an existing option", () => {
       expect(computeEditDistance(typo, suggested)).toBeLessThanOrEqual(1);
     }),
     { numRuns: 30 },
-  );
-});
-
-test("the edit distance is symmetric and zero only for equal words", () => {
-  expect(computeEditDistance("kitten", "sitting")).toBe(3);
-  fc.assert(
-    fc.property(fc.string({ maxLength: 8 }), fc.string({ maxLength: 8 }), (a, b) => {
-      expect(computeEditDistance(a, b)).toBe(computeEditDistance(b, a));
-      expect(computeEditDistance(a, b) === 0).toBe(a === b);
-    }),
   );
 });

@@ -1,3 +1,4 @@
+import { distance as computeEditDistance } from "fastest-levenshtein";
 import { MYSQL_OPTION_NAMES } from "./options";
 
 /**
@@ -41,18 +42,4 @@ export function findClosestSpelling(name: string, candidates: readonly string[])
     if (distance < minDistance) [best, minDistance] = [candidate, distance];
   }
   return best;
-}
-
-/** Levenshtein's distance, row by row. */
-export function computeEditDistance(a: string, b: string): number {
-  let row = Array.from({ length: b.length + 1 }, (_, i) => i);
-  for (let i = 1; i <= a.length; i += 1) {
-    const next = [i];
-    for (let j = 1; j <= b.length; j += 1) {
-      const change = (row[j - 1] ?? 0) + (a[i - 1] === b[j - 1] ? 0 : 1);
-      next.push(Math.min(change, (row[j] ?? 0) + 1, (next[j - 1] ?? 0) + 1));
-    }
-    row = next;
-  }
-  return row[b.length] ?? 0;
 }

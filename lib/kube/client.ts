@@ -7,6 +7,7 @@
  */
 import { createHash } from "node:crypto";
 import https from "node:https";
+import { setTimeout as sleep } from "node:timers/promises";
 import { KubeConfig } from "@kubernetes/client-node";
 import { MANAGER_NAME } from "../../api/kinds/labels";
 import { createDedicatedHttpsAgent, buildApiServerUrl, applyProxyEnvironment } from "./connection";
@@ -321,8 +322,7 @@ export class HttpKubeClient implements KubeClient, KubeWatchSource {
   }
 
   private async waitForRetryAfter(): Promise<void> {
-    for (let waitMs; (waitMs = this.pausedUntilMs - Date.now()) > 0;)
-      await new Promise((wake) => setTimeout(wake, waitMs));
+    for (let waitMs; (waitMs = this.pausedUntilMs - Date.now()) > 0;) await sleep(waitMs);
   }
 
   private async sendOnce(call: ApiRequest): Promise<KubeHttpResponse> {

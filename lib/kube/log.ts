@@ -1,3 +1,4 @@
+import { LRUCache } from "lru-cache";
 import type { Secret } from "./objects";
 /**
  * The controller's log. It has one line per decision and none for a reconcile that changes nothing. Each line
@@ -34,25 +35,23 @@ const PUBLIC_KEYS =
 /** Remembers the values of Secrets and removes them from text. */
 export class SecretRedactor {
   /** By namespace, then by the Secret's name. */
-  private readonly values = new Map<string, Map<string, readonly string[]>>();
+  private readonly values = new Map<string, LRUCache<string, readonly string[]>>();
 
   /** Redacts the Secret's values from now on, both as plain text and as Base64. */
   addSecret({ data = {}, metadata }: Pick<Secret, "data"> & Partial<Pick<Secret, "metadata">>): void {
     const { namespace = "", name = "" } = metadata ?? {};
-    const secrets = this.values.get(namespace) ?? new Map<string, readonly string[]>();
+    const secrets =
+      this.values.get(namespace) ??
+      new LRUCache<string, readonly string[]>({
+        maxSize: MAX_VALUES_PER_NAMESPACE,
+        sizeCalculation: ({ length }) => length || 1,
+      });
     const known = secrets.get(name) ?? [];
-    secrets.delete(name);
     secrets.set(
       name,
       [...new Set([...extractSensitiveValues(data), ...known])].slice(0, MAX_VALUES_PER_SECRET),
     );
     this.values.set(namespace, secrets);
-    let total = [...secrets.values()].reduce((sum, { length }) => sum + length, 0);
-    for (const [oldest, { length }] of secrets) {
-      if (total <= MAX_VALUES_PER_NAMESPACE) return;
-      secrets.delete(oldest);
-      total -= length;
-    }
   }
 
   redact(text: string): string {

@@ -1,5 +1,6 @@
 /** Maps watch events to clusters, and decides whether and when they trigger a reconcile. */
 import { createHash } from "node:crypto";
+import { LRUCache } from "lru-cache";
 import { ANNOTATION, LABEL } from "../../api/kinds/labels";
 
 export interface WatchedKubeObject {
@@ -52,7 +53,8 @@ export function getReconcileUrgency({ kind, metadata }: WatchedKubeObject): Reco
  * the next reconcile anyway.
  */
 export function createJobPodChangeFilter(): (object: WatchedKubeObject) => boolean {
-  const seen = new Map<string, string>();
+  // An evicted object's next event counts as a change. Unlike `max`, `maxSize` allocates nothing in advance.
+  const seen = new LRUCache<string, string>({ maxSize: MAX_TRACKED_OBJECTS, sizeCalculation: () => 1 });
   return (object) => {
     const { name, namespace, annotations, deletionTimestamp } = object.metadata ?? {};
     if (annotations?.[ANNOTATION.job] === undefined) return true;
@@ -83,11 +85,7 @@ export function createStatusUpdateFilter(): (object: WatchedKubeObject) => boole
       .update(JSON.stringify([uid, generation, deletionTimestamp, finalizers, labels, annotations]))
       .digest("base64");
     const known = seen.get(key);
-    seen.delete(key);
     seen.set(key, fingerprint);
-    // Evict the least recently seen object. Its next event then counts as a change.
-    const [oldest] = seen.keys();
-    if (seen.size > MAX_TRACKED_OBJECTS && oldest !== undefined) seen.delete(oldest);
     return known !== fingerprint;
   };
 }

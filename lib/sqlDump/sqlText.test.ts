@@ -27,7 +27,6 @@ describe("SQL file decoding", () => {
     ["Windows line endings", Buffer.from(windows)],
     ["classic Mac OS line endings", Buffer.from(SQL.replaceAll("\n", "\r"))],
     ["UTF-16 from PowerShell", utf16(`\ufeff${windows}`)],
-    ["UTF-16 without a byte-order mark", utf16(SQL)],
     ["big-endian UTF-16", utf16(`\ufeff${SQL}`, true)],
     ["gzip", gzipSync(SQL)],
     ["gzip-compressed UTF-16", gzipSync(utf16(`\ufeff${windows}`))],
@@ -56,6 +55,12 @@ test.each<[string, Buffer, RegExp]>([
     gzipSync(SQL).subarray(0, 30),
     /^the gzip file is corrupt or truncated .* Create it again$/,
   ],
+  [
+    "UTF-16 without a byte order mark",
+    utf16(SQL),
+    /^the file is neither UTF-8 nor UTF-16 with a byte order mark/,
+  ],
+  ["big-endian UTF-16 without a byte order mark", utf16(SQL, true), /Save it as UTF-8$/],
   ["truncated UTF-16", utf16(`\ufeff${SQL}`).subarray(0, 41), /^the UTF-16 file is corrupt or truncated/],
 ])("rejects %s as an SQL file", async (_, file, expectedMessage) => {
   await expect(read(file, 1_000)).rejects.toThrow(expectedMessage);

@@ -1,12 +1,14 @@
 /**
- * Decodes SQL files in the forms that users supply: compressed with gzip or zstd, UTF-8 with a byte-order
- * mark, UTF-16, or with Windows line endings. The output is UTF-8, or the original 8-bit text, with LF line
+ * Decodes SQL files in the forms that users supply: compressed with gzip or zstd, UTF-8 or UTF-16 with a byte order
+ * mark, or with Windows line endings. The output is UTF-8, or the original 8-bit text, with LF line
  * endings.
  */
 import { Readable, type Transform } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
+import { getBOMEncoding } from "@exodus/bytes/encoding-lite.js";
 import { getErrorMessage } from "../../utils/errorMessage";
+import { UNDECODABLE_TEXT_PROBLEM } from "../../utils/undecodableText";
 import { createZstdDecompressor } from "../../utils/zstd";
 import { normaliseLineEndings, type LineEndingOptions } from "./lineEnds";
 
@@ -90,9 +92,12 @@ async function* decompress(
 }
 
 async function* convertToUtf8(source: AsyncIterable<Buffer>, start: Buffer): AsyncGenerator<Buffer> {
-  const encoding = detectUtf16(start);
-  if (encoding === undefined) {
-    let isMarked = start.subarray(0, 3).toString("hex") === "efbbbf";
+  const encoding = getBOMEncoding(start);
+  if (encoding === null && start.subarray(0, 2).includes(0))
+    throw new InvalidSqlFileError(`the file ${UNDECODABLE_TEXT_PROBLEM}. Save it as UTF-8`);
+  // Decoding would corrupt binary values and text in other character sets.
+  if (encoding === null || encoding === "utf-8") {
+    let isMarked = encoding !== null;
     for await (const chunk of source) {
       yield isMarked ? chunk.subarray(3) : chunk;
       isMarked = false;
@@ -107,15 +112,4 @@ async function* convertToUtf8(source: AsyncIterable<Buffer>, start: Buffer): Asy
     if (!(error instanceof TypeError)) throw error;
     throw new InvalidSqlFileError("the UTF-16 file is corrupt or truncated. Save it as UTF-8");
   }
-}
-
-/** Uses the byte-order mark or, without one, the zero bytes of ASCII characters. */
-function detectUtf16(start: Buffer): "utf-16le" | "utf-16be" | undefined {
-  const [first = 0, second = 0] = start;
-  if (first === 0xff && second === 0xfe) return "utf-16le";
-  if (first === 0xfe && second === 0xff) return "utf-16be";
-  const zeros = (from: number): boolean =>
-    start.length >= 4 && [0, 2].every((at) => start[from + at] === 0 && start[1 - from + at] !== 0);
-  if (zeros(1)) return "utf-16le";
-  return zeros(0) ? "utf-16be" : undefined;
 }

@@ -8,6 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PassThrough, Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
+import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js";
 import { parseEncryptionHeader } from "../../agent/binlog/encrypted";
 import { scanBinlogFile } from "../../agent/binlog/scan";
 import { parseDiskCounters } from "../../agent/member/health/diskIo";
@@ -27,7 +28,6 @@ import { CLUSTER_INTENT_SCHEMA } from "../../api/wire/intent";
 import { DESIRED_ACCOUNTS_SCHEMA } from "../../api/wire/users";
 import { parseWireMessage } from "../../api/wire/schema";
 import { parseDurationMs } from "../../api/kinds/duration";
-import { decodeTextFile } from "../../api/mysql/fileText";
 import { parseOptionFile } from "../../api/mysql/optionFile";
 import {
   containsGtidSet,
@@ -268,7 +268,7 @@ const asJson = (read: (body: unknown) => unknown) => (input: Buffer) => read(JSO
 
 /** Each option must keep its value when it is written with quotes and parsed again. */
 function checkOptionFile(input: Buffer): void {
-  const { options } = parseOptionFile(decodeTextFile(input), "9.7");
+  const { options } = parseOptionFile(legacyHookDecode(input), "9.7");
   const plain = options.filter(({ name, value }) => typeof value === "string" && /^[\w.]+$/.test(name));
   const escaped = (value: unknown): string =>
     String(value).replace(/[\\"\n\r]/g, (char) => `\\${{ "\n": "n", "\r": "r" }[char] ?? char}`);

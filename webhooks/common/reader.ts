@@ -4,6 +4,7 @@
  * the rules again. The exception is the Namespace, because only admission applies the production policy.
  */
 import { setTimeout as sleep } from "node:timers/promises";
+import pTimeout from "p-timeout";
 import type { KubernetesMetadata } from "../../api/kinds/metadata";
 import type { ApprovalKeyProvider } from "../../api/wire/signedApprovals";
 import { getErrorMessage } from "../../utils/errorMessage";
@@ -104,16 +105,11 @@ export function createReaderWithDeadline(
     read: () => Promise<unknown>,
     limitMs = timeoutMs,
   ): Promise<T | undefined> => {
-    let timer: NodeJS.Timeout | undefined;
-    const timeout = new Promise<undefined>((resolve) => {
-      timer = setTimeout(() => resolve(undefined), Math.max(0, startMs + limitMs - performance.now()));
-    });
+    const milliseconds = Math.max(1, startMs + limitMs - performance.now());
     try {
-      return (await Promise.race([read(), timeout])) as T | undefined;
+      return (await pTimeout(read(), { milliseconds })) as T | undefined;
     } catch {
       return undefined;
-    } finally {
-      clearTimeout(timer);
     }
   };
   return {

@@ -2,11 +2,12 @@
  * Advice on grants that MySQL rejects, or that do not cover what their author meant.
  * test/process/long/core/admissionAdvice.test.ts compares it with real servers.
  */
+import { distance as computeEditDistance } from "fastest-levenshtein";
 import { listGrants, type MySQLUserGrant, type MySQLUserSpec } from "../../api/kinds/mysqluser";
 import { createAdvice, type ValidationProblem } from "../../api/kinds/problem";
 import { STATIC_PRIVILEGES, TABLE_PRIVILEGES } from "../../api/mysql/privilegeNames";
 import { parseGrantScope } from "../../api/mysql/scopes";
-import { computeEditDistance, findClosestSpelling } from "../../api/mysql/suggestion";
+import { findClosestSpelling } from "../../api/mysql/suggestion";
 import { ALL_VOCABULARIES, getServerVocabulary } from "../../api/mysql/vocabulary";
 import { expandPrivilege } from "../../api/plan/privileges";
 

@@ -6,6 +6,7 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { Readable } from "node:stream";
+import pTimeout from "p-timeout";
 import type { BackupJobConfig, DumpManifest, BackupManifest } from "../../api/wire/backups";
 import { parseGtidSet } from "../../api/mysql/gtid";
 import { readBackupCommitStamp } from "../binlog/commitStamps";
@@ -67,8 +68,9 @@ export async function runBackupOnce<Config extends BackupJobConfig, Manifest>(
     await rm(datadir, { recursive: true, force: true });
     return await create({ config, dependencies, key, account, datadir });
   } catch (error) {
-    const timeout = new Promise((resolve) => setTimeout(resolve, CLEANUP_TIMEOUT_MS).unref());
-    await Promise.race([deleteStoredBackup(store, path).catch(() => undefined), timeout]);
+    await pTimeout(deleteStoredBackup(store, path), { milliseconds: CLEANUP_TIMEOUT_MS }).catch(
+      () => undefined,
+    );
     signal.throwIfAborted();
     throw error;
   } finally {

@@ -10,6 +10,7 @@ import { lookup } from "node:dns/promises";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Duplex } from "node:stream";
+import pTimeout from "p-timeout";
 import { createConnection, type RowDataPacket } from "mysql2/promise";
 import { ER_CON_COUNT_ERROR, MYSQL_ADMIN_PORT } from "../../api/wire/agent";
 import type { ArchiverConfig } from "../../api/wire/archive";
@@ -254,7 +255,7 @@ export class BinlogStream {
   async read(timeoutMs: number): Promise<readonly BinlogEventChunk[]> {
     this.pendingRead ??= { chunk: this.chunks.next(), startedAtMs: performance.now() };
     const { chunk, startedAtMs } = this.pendingRead;
-    const result = await raceTimeout(timeoutMs, chunk);
+    const result = await pTimeout(chunk, { milliseconds: Math.max(1, timeoutMs), message: false });
     if (result === undefined) {
       if (performance.now() - startedAtMs > READ_TIMEOUT_MS)
         throw new Error(
@@ -270,18 +271,5 @@ export class BinlogStream {
   close(): void {
     this.pendingRead?.chunk.catch(() => undefined);
     this.socket.destroy();
-  }
-}
-
-/** @returns undefined on timeout, without cancelling the work */
-async function raceTimeout<T>(ms: number, work: Promise<T>): Promise<T | undefined> {
-  let timer: NodeJS.Timeout | undefined;
-  const timeout = new Promise<undefined>((resolve) => {
-    timer = setTimeout(() => resolve(undefined), ms);
-  });
-  try {
-    return await Promise.race([work, timeout]);
-  } finally {
-    clearTimeout(timer);
   }
 }

@@ -1,6 +1,7 @@
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
+import pMap from "p-map";
 import { computeBackoffMs } from "../../utils/backoff";
 import type { ObjectStoreBackend, ObjectDownload } from "./backend";
 import { createStoreError } from "./problems";
@@ -105,15 +106,8 @@ export class RetryingObjectStore implements BackupObjectStore {
   }
 
   async delete(keys: readonly string[]): Promise<void> {
-    const left = keys.map((key) => this.resolveKey(key));
-    const worker = async (): Promise<void> => {
-      for (let next = left.shift(); next !== undefined; next = left.shift())
-        await this.remove(next).catch((error: unknown) => {
-          left.length = 0;
-          throw error;
-        });
-    };
-    await Promise.all(Array.from({ length: MAX_CONCURRENT_DELETES }, worker));
+    const fullKeys = keys.map((key) => this.resolveKey(key));
+    await pMap(fullKeys, (key) => this.remove(key), { concurrency: MAX_CONCURRENT_DELETES });
   }
 
   private async remove(fullKey: string): Promise<void> {

@@ -2,6 +2,7 @@
  * Processes the resources of one reconcile with limited concurrency. A failure is written to the affected
  * resource's status, and the others continue.
  */
+import pMap, { pMapSkip } from "p-map";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import type { ControllerLogger } from "../../../lib/kube/log";
 import type { ReconcileResult } from "../../core/queue/queue";
@@ -24,17 +25,9 @@ export class AccountBatchRunner {
     all: readonly T[],
     work: (one: T) => Promise<R>,
   ): Promise<readonly R[]> {
-    const results: R[][] = all.map(() => []);
-    const queue = all.entries();
-    const worker = async (): Promise<void> => {
-      for (const [at, one] of queue)
-        await work(one).then(
-          (result) => void (results[at] = [result]),
-          (error: unknown) => this.fail(one, error),
-        );
-    };
-    await Promise.all(Array.from({ length: MAX_CONCURRENCY }, worker));
-    return results.flat();
+    const attempt = (one: T): Promise<R | typeof pMapSkip> =>
+      work(one).catch((error: unknown) => this.fail(one, error).then((): typeof pMapSkip => pMapSkip));
+    return pMap(all, attempt, { concurrency: MAX_CONCURRENCY });
   }
 
   /** Logs one line for all failures and returns the requeue delay, if there were any. */

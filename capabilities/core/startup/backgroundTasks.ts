@@ -1,4 +1,5 @@
 /** Background reconcilers that maintain the Porpoise installation itself. */
+import { setTimeout as sleep } from "node:timers/promises";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import { HttpKubeClient } from "../../../lib/kube/client";
 import type { ControllerLogger } from "../../../lib/kube/log";
@@ -40,7 +41,7 @@ export function createWebhookCertificateRenewal(
         ),
         log,
         now: () => new Date(),
-        sleep: (ms) => new Promise((resume) => setTimeout(resume, ms)),
+        sleep,
         onCertificate: ({ expiresAt, renewed }) => {
           if (expiresAt) metrics.certificateExpiry.set(expiresAt.getTime() / 1_000);
           if (renewed) metrics.certificateRenewals.inc();

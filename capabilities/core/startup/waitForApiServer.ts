@@ -3,6 +3,7 @@
  * or opens a watch (pepr.md, HTTPS server). Pepr is therefore constructed only after the API server has given
  * a response, even an error.
  */
+import { setTimeout as sleep } from "node:timers/promises";
 import { isApiServerUnavailable } from "../../../lib/kube/errors";
 import { PEPR_MODULE_NAME, OPERATOR_NAMESPACE } from "../../../api/kinds/installationNames";
 import type { KubeClient } from "../../../lib/kube/port";
@@ -21,7 +22,7 @@ const STORE = {
 export async function waitForApiServer(
   kube: Pick<KubeClient, "get">,
   onWaiting: (error: unknown) => void,
-  pause: (ms: number) => Promise<void> = (ms) => new Promise((resume) => setTimeout(resume, ms)),
+  pause: (ms: number) => Promise<void> = sleep,
 ): Promise<void> {
   for (let tries = 1; ; tries++) {
     try {

@@ -75,6 +75,40 @@ test("invalid lines of an option file are ignored and reported, and the other li
   expect(harness.condition("ConfigApplied")).toMatchObject({ status: "True" });
 });
 
+const WINDOWS_FILE = "[mysqld]\r\n# Größe\r\nmax_connections=500\r\n";
+const putEncodedSecret = (bytes: Buffer): void =>
+  put("Secret", "more", { "my.cnf": bytes.toString("base64") });
+
+test.each([
+  ["UTF-8 with a byte order mark", Buffer.from(`\ufeff${WINDOWS_FILE}`)],
+  ["UTF-16", Buffer.from(`\ufeff${WINDOWS_FILE}`, "utf16le")],
+  ["big-endian UTF-16", Buffer.from(`\ufeff${WINDOWS_FILE}`, "utf16le").swap16()],
+  ["ASCII with Latin-1 comments", Buffer.from(WINDOWS_FILE, "latin1")],
+])("an option file in %s is applied", async (_, bytes) => {
+  await ready();
+  put("ConfigMap", "tuning", { "my.cnf": "\ufeff[mysqld]\r\ninnodb-page-cleaners=2" });
+  putEncodedSecret(bytes);
+  await harness.reconcileTimes(3);
+  expect(effective()).toMatchObject({ max_connections: "500", innodb_page_cleaners: "2" });
+  expect(harness.condition("ConfigApplied").reason).not.toBe("Rejected");
+});
+
+test.each([
+  ["UTF-16 without a byte order mark", Buffer.from(WINDOWS_FILE, "utf16le")],
+  ["Latin-1 with an accent in a value", Buffer.from(`${WINDOWS_FILE}init_connect="SET @a='#é'"`, "latin1")],
+])("an option file in %s is named in an error, and the last options stay", async (_, bytes) => {
+  await ready();
+  putEncodedSecret(bytes);
+  await harness.reconcileTimes(3);
+  expect(effective()).toMatchObject({ max_connections: "400", sort_buffer_size: "1M" });
+  expect(harness.condition("ConfigApplied")).toMatchObject({
+    reason: "Rejected",
+    message: expect.stringContaining(
+      "Secret more, my.cnf is neither UTF-8 nor UTF-16 with a byte order mark",
+    ),
+  });
+});
+
 test("a new cluster waits for a missing option file, and a running cluster keeps the file's last options", async () => {
   await harness.createCluster(SPEC);
   expect(harness.kube.all("StatefulSet")).toEqual([]);

@@ -1,3 +1,4 @@
+import { stripVTControlCharacters } from "node:util";
 import { dump } from "js-yaml";
 import type { KubeObject } from "../../../lib/kube/objects";
 import type { OutputFormat } from "./flags";
@@ -36,14 +37,13 @@ export const selectColouriser = (
     ? ansiColouriser
     : noOpColouriser;
 
-const COLOUR = /\u001b\[\d*m/g;
 // Anyone who can write an object controls its names and messages, so they could inject terminal commands.
 const CONTROL_CHARACTERS = /\u001b(?!\[\d*m)|[\u0000-\u0008\u000b-\u001a\u001c-\u001f\u007f-\u009f]/g;
 
 /** Replaces control characters, except for colour codes, tabs and newlines. */
 export const sanitiseForTerminal = (text: string): string => text.replace(CONTROL_CHARACTERS, "�");
 
-const getVisibleWidth = (text: string): number => text.replace(COLOUR, "").length;
+const getVisibleWidth = (text: string): number => stripVTControlCharacters(text).length;
 
 /** Pads each column to its widest cell, without trailing spaces. */
 export function formatTextTable(rows: readonly (readonly string[])[], indent = ""): string[] {

@@ -1,6 +1,8 @@
 import { dirname, resolve, sep } from "node:path";
+import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js";
 import { FAILSAFE_SCHEMA, loadAll, Type, YAMLException } from "js-yaml";
 import { isJsonObject } from "../../../utils/isJsonObject";
+import { isUndecodableText, UNDECODABLE_TEXT_PROBLEM } from "../../../utils/undecodableText";
 import { CliError } from "../framework/errors";
 
 export interface KubeconfigClusterEntry {
@@ -166,11 +168,9 @@ export function parseKubeconfig(file: string, content: Buffer): Kubeconfig {
 const invalid = (file: string, problem: string): CliError =>
   new CliError(`cannot read the kubeconfig ${file}: ${problem}`);
 
-/** Windows PowerShell saves redirected output as UTF-16 with a byte order mark. */
-const ENCODINGS: Readonly<Record<string, string>> = { fffe: "utf-16le", feff: "utf-16be" };
-
 function parseYaml(file: string, content: Buffer): unknown {
-  const text = new TextDecoder(ENCODINGS[content.toString("hex", 0, 2)] ?? "utf-8").decode(content);
+  const text = legacyHookDecode(content);
+  if (isUndecodableText(text)) throw invalid(file, `it ${UNDECODABLE_TEXT_PROBLEM}. Save it as UTF-8`);
   try {
     // As in kubectl, only the first document counts, and the last value of a repeated key.
     return loadAll(text, null, { schema: SCHEMA, json: true })[0];

@@ -1,10 +1,12 @@
 /** The temporary cluster whose bootstrap Job runs the preflight check of a manifest. */
 import { readFileSync } from "node:fs";
+import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js";
 import { loadAll, YAMLException } from "js-yaml";
 import { bootstrapsFromExternalServer } from "../../../api/kinds/bootstrap";
 import { MYSQLCLUSTER_KIND, type MySQLCluster, type MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import { getClusterCreationProgress } from "../actions/clusters";
 import { buildSucceededProgress, type ActionProgress } from "../actions/progress";
+import { isUndecodableText, UNDECODABLE_TEXT_PROBLEM } from "../../../utils/undecodableText";
 import { createUsageError } from "../framework/errors";
 
 /** Other documents in the file are ignored. @throws CliError unless it has exactly one migrating cluster */
@@ -24,8 +26,11 @@ export function readMigrationManifest(file: string): MySQLCluster {
 }
 
 function parseDocuments(file: string): unknown[] {
+  const text = legacyHookDecode(readFileSync(file === "-" ? 0 : file));
+  if (isUndecodableText(text))
+    throw createUsageError(`${file} ${UNDECODABLE_TEXT_PROBLEM}. Save it as UTF-8`);
   try {
-    return loadAll(readFileSync(file === "-" ? 0 : file, "utf8"));
+    return loadAll(text);
   } catch (error) {
     // The parser's own message quotes the file, which may also contain Secrets.
     if (error instanceof YAMLException) throw createUsageError(`${file} is not valid YAML: ${error.reason}`);

@@ -1,4 +1,5 @@
 /** Packs the diagnostic report into a .tar.gz file. */
+import { buffer } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
 import { pack } from "tar-stream";
 import type { DiagnosticFile } from "./collect";
@@ -10,11 +11,7 @@ export async function buildReportArchive(
   atMs: number,
 ): Promise<Buffer> {
   const tar = pack();
-  const chunks: Buffer[] = [];
-  tar.on("data", (chunk) => chunks.push(chunk as Buffer));
-  const finished = new Promise<void>((resolve, reject) => tar.on("end", resolve).on("error", reject));
   for (const { name, text } of files) tar.entry({ name: `${folder}/${name}`, mtime: new Date(atMs) }, text);
   tar.finalize();
-  await finished;
-  return gzipSync(Buffer.concat(chunks));
+  return gzipSync(await buffer(tar));
 }

@@ -1,33 +1,39 @@
 /** Parses dates in everyday notation. */
-import type { CalendarDate } from "./zones";
+import { Temporal } from "temporal-polyfill";
 
 const WEEKDAYS = ["sunday", "monday", "tuesday", "wednesday", "thursday", "friday", "saturday"];
 const MONTHS = [
   ...["january", "february", "march", "april", "may", "june", "july"],
   ...["august", "september", "october", "november", "december"],
 ];
-const DAY_MS = 86_400_000;
+
+interface CalendarDate {
+  readonly year: number;
+  /** January is 1. */
+  readonly month: number;
+  readonly day: number;
+}
 
 /**
  * Returns the dates that the input could mean, newest first: today and yesterday for empty input, or this
  * year's and last year's for "21 Nov". Returns none if the input is not a date.
  */
-export function parseCandidateDates(input: string, today: CalendarDate): readonly CalendarDate[] {
+export function parseCandidateDates(input: string, today: Temporal.PlainDate): readonly Temporal.PlainDate[] {
   const text = input
     .toLowerCase()
     .replace(/,/g, " ")
     .replace(/\b(at|on|last)\b/g, " ")
     .trim()
     .replace(/\s+/g, " ");
-  if (text === "") return [today, subtractDays(today, 1)];
+  if (text === "") return [today, today.subtract({ days: 1 })];
   if (text === "today") return [today];
-  if (text === "yesterday") return [subtractDays(today, 1)];
+  if (text === "yesterday") return [today.subtract({ days: 1 })];
   const weekday = findNameIndex(text, WEEKDAYS);
   if (weekday !== undefined) {
-    const back = (new Date(toUtcMs(today)).getUTCDay() - weekday + 7) % 7;
-    return [subtractDays(today, back), subtractDays(today, back + 7)];
+    const back = (today.dayOfWeek - weekday + 7) % 7;
+    return [today.subtract({ days: back }), today.subtract({ days: back + 7 })];
   }
-  return parseExplicitDate(text, today).filter(isValidDate);
+  return parseExplicitDate(text, today).flatMap(toValidDate);
 }
 
 /** Parses "2026-11-21", "21.11.2026", "21 Nov 2026" and "Nov 21", but not the ambiguous 11/12/2026. */
@@ -57,13 +63,11 @@ function findNameIndex(text: string, names: readonly string[]): number | undefin
   return at < 0 ? undefined : at;
 }
 
-const toUtcMs = ({ year, month, day }: CalendarDate): number => Date.UTC(year, month - 1, day);
-
-function subtractDays(day: CalendarDate, days: number): CalendarDate {
-  const date = new Date(toUtcMs(day) - days * DAY_MS);
-  return { year: date.getUTCFullYear(), month: date.getUTCMonth() + 1, day: date.getUTCDate() };
+/** Returns nothing for a date such as 30 February. */
+function toValidDate(date: CalendarDate): Temporal.PlainDate[] {
+  try {
+    return [Temporal.PlainDate.from(date, { overflow: "reject" })];
+  } catch {
+    return [];
+  }
 }
-
-/** JavaScript silently rolls 30 February over into March. */
-const isValidDate = (day: CalendarDate): boolean =>
-  new Date(toUtcMs(day)).getUTCDate() === day.day && day.month <= 12;

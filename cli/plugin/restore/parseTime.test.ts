@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { parsePointInTime, describePointInTime, formatRfc3339Time } from "./parseTime";
-import { findInstantsForWallClock, toWallClockTime, parseTimeZone } from "./zones";
+import { findInstantsForWallClock, toZonedTime, parseTimeZone } from "./zones";
 
 /** A Saturday, 13:00 in Berlin. */
 const nowMs = Date.parse("2026-11-21T12:00:00Z");
@@ -94,11 +94,11 @@ const two = (value: number): string => String(value).padStart(2, "0");
 test("every unambiguous local time parses back to its instant", () => {
   fc.assert(
     fc.property(moments, ({ ms, zone }) => {
-      const wall = toWallClockTime(ms, zone);
+      const wall = toZonedTime(ms, zone).toPlainDateTime();
       expect(findInstantsForWallClock(wall, zone)).toContain(ms);
       fc.pre(findInstantsForWallClock(wall, zone).length === 1);
       const { year, month, day, hour, minute, second } = wall;
-      const input = `${year}-${two(month)}-${two(day)} ${two(hour)}:${two(minute)}:${two(second)}.${String(wall.ms).padStart(3, "0")}`;
+      const input = `${year}-${two(month)}-${two(day)} ${two(hour)}:${two(minute)}:${two(second)}.${String(wall.millisecond).padStart(3, "0")}`;
       expect(Date.parse(read(input, { nowMs, zone }))).toBe(ms);
     }),
   );

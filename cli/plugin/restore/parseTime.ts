@@ -2,17 +2,11 @@
  * Parses times in everyday notation, such as "14:05", "yesterday 23:10" or "10 min ago", with an optional
  * time zone.
  */
+import type { Temporal } from "temporal-polyfill";
 import { createUsageError } from "../framework/errors";
 import { formatRelativeTime } from "../framework/times";
 import { parseCandidateDates } from "./days";
-import {
-  findInstantsForWallClock,
-  getUtcOffsetMs,
-  toWallClockTime,
-  parseTimeZone,
-  type WallClockTime,
-  type TimeZoneId,
-} from "./zones";
+import { findInstantsForWallClock, toZonedTime, parseTimeZone, type TimeZoneId } from "./zones";
 
 export interface TimeParsingContext {
   readonly nowMs: number;
@@ -88,18 +82,20 @@ function parseAbsoluteTime(
   const clock = extractTimeOfDay(written ? text.slice(0, written.index) : text);
   if (!clock) throw createInvalidTimeError(text);
   const { remainingText, micros, ...time } = clock;
-  const days = parseCandidateDates(remainingText, toWallClockTime(nowMs, zone));
+  const days = parseCandidateDates(remainingText, toZonedTime(nowMs, zone).toPlainDate());
   if (days.length === 0)
     throw createUsageError(
       `${JSON.stringify(remainingText)} is not a valid date; use a form such as 2026-11-21, "21 Nov", yesterday or monday`,
     );
   // "23:10", entered in the morning, means yesterday.
-  const pastDay = days.find((day) => (findInstantsForWallClock({ ...day, ...time }, zone)[0] ?? 0) <= nowMs);
+  const pastDay = days.find(
+    (day) => (findInstantsForWallClock(day.toPlainDateTime(time), zone)[0] ?? 0) <= nowMs,
+  );
   const [day] = days;
-  return { ms: resolveUniqueInstant({ ...day!, ...pastDay, ...time }, zone, text), micros, zone };
+  return { ms: resolveUniqueInstant((pastDay ?? day!).toPlainDateTime(time), zone, text), micros, zone };
 }
 
-interface TimeOfDay extends Pick<WallClockTime, "hour" | "minute" | "second" | "ms"> {
+interface TimeOfDay extends Pick<Temporal.PlainTime, "hour" | "minute" | "second" | "millisecond"> {
   readonly micros: string;
   readonly remainingText: string;
 }
@@ -118,7 +114,7 @@ function extractTimeOfDay(text: string): TimeOfDay | undefined {
   const digits = fraction.padEnd(6, "0");
   const micros = digits.endsWith("000") ? "" : digits.slice(3);
   const remainingText = `${text.slice(0, found.index)} ${text.slice(found.index + whole.length)}`.trim();
-  return { hour, minute, second, ms: Number(digits.slice(0, 3)), micros, remainingText };
+  return { hour, minute, second, millisecond: Number(digits.slice(0, 3)), micros, remainingText };
 }
 
 function to24Hour(hour: number, half: string | undefined): number | undefined {
@@ -128,7 +124,7 @@ function to24Hour(hour: number, half: string | undefined): number | undefined {
 }
 
 /** @throws CliError if a daylight saving change skips or repeats the time */
-function resolveUniqueInstant(wall: WallClockTime, zone: TimeZoneId, text: string): number {
+function resolveUniqueInstant(wall: Temporal.PlainDateTime, zone: TimeZoneId, text: string): number {
   const [first, second] = findInstantsForWallClock(wall, zone);
   if (first === undefined)
     throw createUsageError(
@@ -151,22 +147,11 @@ export const formatRfc3339Time = ({ ms, micros }: ParsedPointInTime): string =>
 /** "Saturday, 21 November 2026, 14:05:00 in Europe/Berlin (+01:00); 2026-11-21T13:05:00Z, 22m ago" */
 export function describePointInTime(pointInTime: ParsedPointInTime, nowMs: number): string {
   const { ms, zone } = pointInTime;
-  const day = new Intl.DateTimeFormat("en-GB", {
-    timeZone: zone,
-    weekday: "long",
-    day: "numeric",
-    month: "long",
-    year: "numeric",
-  }).format(ms);
-  const wall = toWallClockTime(ms, zone);
-  const clock = [wall.hour, wall.minute, wall.second].map((one) => String(one).padStart(2, "0")).join(":");
-  const zoneLabel =
-    zone === "UTC" || /^[+-]/.test(zone) ? zone : `${zone} (${formatUtcOffset(getUtcOffsetMs(ms, zone))})`;
+  const zoned = toZonedTime(ms, zone);
+  const day = zoned
+    .toPlainDate()
+    .toLocaleString("en-GB", { weekday: "long", day: "numeric", month: "long", year: "numeric" });
+  const clock = zoned.toPlainTime().toString({ smallestUnit: "second" });
+  const zoneLabel = zone === "UTC" || /^[+-]/.test(zone) ? zone : `${zone} (${zoned.offset})`;
   return `${day.replace(/^(\w+) /, "$1, ")}, ${clock} in ${zoneLabel}; ${formatRfc3339Time(pointInTime)}, ${formatRelativeTime(ms, nowMs)}`;
-}
-
-function formatUtcOffset(ms: number): string {
-  const minutes = Math.abs(ms) / 60_000;
-  const two = (value: number): string => String(Math.floor(value)).padStart(2, "0");
-  return `${ms < 0 ? "-" : "+"}${two(minutes / 60)}:${two(minutes % 60)}`;
 }

@@ -58,11 +58,9 @@ export function describeReleaseChange(from: OperatorRelease | undefined, to: Ope
   return `upgrading Porpoise from ${formatOperatorRelease(from)} to ${formatOperatorRelease(to)}`;
 }
 
-const parseVersion = (version: string): number[] => version.split(/[.+-]/).slice(0, 3).map(Number);
-
+/** Ignores suffixes such as "-rc.1". */
 function isOlder(version: string | undefined, than: string | undefined): boolean {
   if (version === undefined || than === undefined) return false;
-  const [a, b] = [parseVersion(version), parseVersion(than)];
-  const at = a.findIndex((part, i) => part !== b[i]);
-  return at >= 0 && (a[at] ?? 0) < (b[at] ?? 0);
+  const [a = "", b = ""] = [version, than].map((one) => one.split(/[+-]/)[0]);
+  return a.localeCompare(b, "en", { numeric: true }) < 0;
 }

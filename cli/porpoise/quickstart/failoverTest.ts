@@ -1,4 +1,5 @@
 /** Makes the primary fail twice while clients write, and verifies every acknowledged row on every instance. */
+import { setTimeout as sleep } from "node:timers/promises";
 import { LABEL } from "../../../api/kinds/labels";
 import { MYSQLCLUSTER_KIND, type MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { API_VERSION, resourceNames } from "../../../api/kinds/names";
@@ -102,7 +103,7 @@ async function recreatePod(api: CliKubeClient, pod: Pod): Promise<void> {
       throw new CliError(
         `pod ${pod.metadata.name} from an earlier run is still terminating; try again when it is gone`,
       );
-    await new Promise((wake) => setTimeout(wake, 500));
+    await sleep(500);
   }
 }
 

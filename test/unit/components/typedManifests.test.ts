@@ -143,7 +143,6 @@ describe("spellings of options", () => {
     const cluster = buildShopCluster(applyClusterDefaults({})) as DefaultedCluster;
     const input = { cluster, startupOptions: undefined, texts: [{ title: "my.cnf", text }] };
     expect(validateOptionFiles(validateCluster, input).options).toEqual({
-      external_locking: false,
       host_cache_size: "0",
       archive: false,
       performance_schema: "ON",

@@ -3,13 +3,13 @@
  * any time, so each line is validated by the rules for `spec.config`. An invalid line is ignored and
  * reported, and a missing file changes nothing.
  */
+import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js";
 import { INSTANCES_GROUP } from "../../../../api/kinds/members";
 import { LABEL } from "../../../../api/kinds/labels";
 import type { MySQLCluster, MysqlOptionValue } from "../../../../api/kinds/mysqlcluster";
 import { resourceNames } from "../../../../api/kinds/names";
 import type { ValidationProblem } from "../../../../api/kinds/problem";
 import { belongsToCharset } from "../../../../api/mysql/characterSets";
-import { decodeTextFile } from "../../../../api/mysql/fileText";
 import { INIT_ONLY_OPTIONS, normaliseInitOnlyValue } from "../../../../api/mysql/fixedOptions";
 import { parseOptionFile, type OptionFileEntry } from "../../../../api/mysql/optionFile";
 import { findOptionEntry, toBareOptionName } from "../../../../api/mysql/options";
@@ -18,6 +18,7 @@ import { isRedundantOption } from "../../../../api/mysql/redundantOptions";
 import { getMysqlSeriesName } from "../../../../api/mysql/versions";
 import type { KubeObject, Secret } from "../../../../lib/kube/objects";
 import type { KubeClient } from "../../../../lib/kube/port";
+import { isUndecodableText, UNDECODABLE_TEXT_PROBLEM } from "../../../../utils/undecodableText";
 import type { DefaultedCluster, OptionFileReport } from "../cluster";
 import { CACHED_FILE_OPTIONS_KEY } from "./configFiles";
 import { parseOptionsJson, STARTUP_OPTIONS_ANNOTATION } from "./startupOptions";
@@ -54,7 +55,7 @@ export const withFileOptions = (
       };
 
 /**
- * If a file is missing, an existing cluster keeps the options that were last read. A new cluster waits,
+ * If a file is missing or undecodable, an existing cluster keeps the options that were last read. A new cluster waits,
  * because some options cannot be changed once the data directory is initialised.
  */
 export async function readOptionFiles(
@@ -66,15 +67,20 @@ export async function readOptionFiles(
   const found = await Promise.all(
     configFrom.map((source) => readSourceFiles(dependencies.kube, cluster, source)),
   );
+  const texts = found.flatMap((one) => ("texts" in one ? one.texts : []));
   const missing = found.flatMap((one) => ("missing" in one ? [one.missing] : []));
+  const undecodable = texts
+    .filter(({ text }) => hasUndecodableOptions(text, cluster))
+    .map(({ title }) => `${title} ${UNDECODABLE_TEXT_PROBLEM}`);
   const { name, namespace } = cluster.metadata;
   const startupOptions = await readStartupOptions(dependencies.kube, cluster);
-  if (missing.length > 0) {
+  if (missing.length > 0 || undecodable.length > 0) {
+    const [problems, action] = missing.length > 0 ? [missing, "Add it"] : [undecodable, "Convert it"];
     const ref = { apiVersion: "v1", kind: "ConfigMap", namespace, name: resourceNames.configMap(name) };
     const own = await dependencies.kube.get<ConfigMap>(ref);
     if (!own)
       return {
-        error: `spec.configFrom: ${missing.join("; ")}. The cluster will be created once you add it.`,
+        error: `spec.configFrom: ${problems.join("; ")}. The cluster will be created once you ${action.toLowerCase()}.`,
       };
     // An immutable option may just have moved from `spec.config` to the missing file.
     const immutable = Object.entries(startupOptions ?? {}).filter(
@@ -84,13 +90,18 @@ export async function readOptionFiles(
       ...Object.fromEntries(immutable),
       ...parseOptionsJson(own.data?.[CACHED_FILE_OPTIONS_KEY]),
     };
-    const remedy =
-      "the options that were last read remain in effect. Add it, or remove it from spec.configFrom.";
-    return { options, report: { ignoredLines: [`${missing.join("; ")}: ${remedy}`], notices: [] } };
+    const remedy = `the options that were last read remain in effect. ${action}, or remove it from spec.configFrom.`;
+    return { options, report: { ignoredLines: [`${problems.join("; ")}: ${remedy}`], notices: [] } };
   }
-  const texts = found.flatMap((one) => ("texts" in one ? one.texts : []));
   return validateOptionFiles(dependencies.validate, { cluster, startupOptions, texts });
 }
+
+/** As for mysqld, the encoding of comments does not matter. */
+const hasUndecodableOptions = (text: string, { spec }: DefaultedCluster): boolean =>
+  text.includes("\0") ||
+  parseOptionFile(text, getMysqlSeriesName(spec.version)).options.some(({ name, value }) =>
+    isUndecodableText(`${name}=${value}`),
+  );
 
 interface ConfigMap extends KubeObject {
   readonly data?: Readonly<Record<string, string>>;
@@ -106,16 +117,20 @@ async function readSourceFiles(
   const [kind, name] = configMap === undefined ? ["Secret", secret] : ["ConfigMap", configMap];
   const found = await kube.get<ConfigMap | Secret>({ apiVersion: "v1", kind, namespace, name });
   if (!found) return { missing: `${kind} ${name} does not exist` };
-  const bytes = (text: string): string => decodeTextFile(Buffer.from(text, "base64"));
   const plain = kind === "Secret" ? {} : found.data;
   const encoded = kind === "Secret" ? found.data : (found as ConfigMap).binaryData;
-  const texts = [
-    ...Object.entries(plain ?? {}).map(([at, text]) => [at, text.replace(/^\uFEFF/, "")] as const),
-    ...Object.entries(encoded ?? {}).map(([at, text]) => [at, bytes(text)] as const),
+  const files = [
+    ...Object.entries(plain ?? {}).map(([at, text]) => [at, Buffer.from(text)] as const),
+    ...Object.entries(encoded ?? {}).map(([at, text]) => [at, Buffer.from(text, "base64")] as const),
   ].sort(([a], [b]) => (a < b ? -1 : 1));
-  const selected = texts.filter(([at]) => key === undefined || at === key);
+  const selected = files.filter(([at]) => key === undefined || at === key);
   if (key !== undefined && selected.length === 0) return { missing: `${kind} ${name} has no key ${key}` };
-  return { texts: selected.map(([at, text]) => ({ title: `${kind} ${name}, ${at}`, text })) };
+  return {
+    texts: selected.map(([at, bytes]) => ({
+      title: `${kind} ${name}, ${at}`,
+      text: legacyHookDecode(bytes),
+    })),
+  };
 }
 
 /** Returns the instances' startup options, or undefined if no StatefulSet exists yet. */
@@ -158,6 +173,7 @@ export function validateOptionFiles(
   );
   for (const name of own) optionsByName.delete(name);
   const refused = new Map([
+    ...[...optionsByName.values()].filter(isRedundantSwitch).map((one) => [one, "is the default."] as const),
     ...findUnsuitablePaths(cluster, startupOptions, [...optionsByName.values()]),
     ...findMismatchedCharset(cluster, optionsByName),
     ...findRejectedOptions(validate, cluster, optionsByName),
@@ -195,7 +211,12 @@ export function validateOptionFiles(
   };
 }
 
+/** A stock line such as skip-external-locking changes nothing, so it is skipped instead of restarting mysqld. */
+const isRedundantSwitch = ({ name, value }: OptionFileEntry): boolean =>
+  name.startsWith("skip_") && isRedundantOption(name, value);
+
 function resolveSpelling(option: OptionFileEntry): OptionFileEntry {
+  if (isRedundantSwitch(option)) return option;
   const [resolved] = Object.entries(resolveOptionSpellings({ [option.name]: option.value }));
   return resolved ? { line: option.line, name: resolved[0], value: resolved[1] } : option;
 }

@@ -1,6 +1,7 @@
 /** Creates and parses X.509 certificates. All generated keys are ECDSA P-256. */
 import "reflect-metadata"; // Must be imported before x509, whose dependency injection needs it.
 import { createHash, webcrypto, X509Certificate as NativeCertificate } from "node:crypto";
+import { LRUCache } from "lru-cache";
 import {
   AuthorityKeyIdentifierExtension,
   BasicConstraintsExtension,
@@ -175,8 +176,7 @@ export interface CertificateInfo {
  * An LRU cache, keyed by a hash of the certificate and the CA, so that a signature is not verified again on
  * every reconcile.
  */
-const certificateCache = new Map<string, CertificateInfo>();
-const MAX_CACHED_CERTIFICATES = 10_000;
+const certificateCache = new LRUCache<string, CertificateInfo>({ max: 10_000 });
 
 /** Parses a certificate and verifies it against the CA. Returns undefined if either cannot be parsed. */
 export async function inspectCertificate(
@@ -188,12 +188,7 @@ export async function inspectCertificate(
     certificateCache.get(key) ??
     parsePlainCertificate(pem, authorityPem) ??
     (await parseAnyCertificate(pem, authorityPem));
-  if (info === undefined) return undefined;
-  certificateCache.delete(key);
-  certificateCache.set(key, info);
-  const [oldest] = certificateCache.keys();
-  if (certificateCache.size > MAX_CACHED_CERTIFICATES && oldest !== undefined)
-    certificateCache.delete(oldest);
+  if (info !== undefined) certificateCache.set(key, info);
   return info;
 }
 
