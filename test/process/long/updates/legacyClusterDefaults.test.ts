@@ -58,7 +58,7 @@ test("upgraded agents add time zones, procedures, account exemptions and default
     (SELECT COUNT(*) FROM information_schema.routines WHERE routine_schema = 'porpoise') procedures,
     (SELECT COUNT(*) FROM mysql.global_grants WHERE user = 'root' AND priv = 'SERVICE_CONNECTION_ADMIN') last,
     @@global.log_bin_trust_function_creators trust, @@global.sql_mode LIKE '%ENGINE%' strict`;
-  const expected = JSON.stringify([{ zones: 1, bound: 0, procedures: 2, last: 1, trust: 1, strict: 0 }]);
+  const expected = JSON.stringify([{ zones: 1, bound: 0, procedures: 3, last: 1, trust: 1, strict: 0 }]);
   for (const instance of cluster.instances)
     await waitUntil(
       instance.name,
