@@ -1,6 +1,6 @@
 /** Rows 6 and 7: the primary's pod is frozen, or the network between the members fails. */
 import { parseDurationMs } from "../../../api/kinds/duration";
-import { MYSQL_PORT } from "../../../api/wire/agent";
+import { MYSQL_ADMIN_PORT } from "../../../api/wire/agent";
 import { prepareIncomingDrop, preparePodFreeze, type PreparedFault } from "../../../sandbox/faults";
 import { readCluster } from "../../kit/cluster/read";
 import { sleep, waitFor } from "../../kit/waits";
@@ -71,7 +71,7 @@ export const blockReplicationPort: Incident = async (context) => {
   const fault = await prepareIncomingDrop(
     primary.podKey,
     replicas.map(({ ip }) => ip),
-    MYSQL_PORT,
+    MYSQL_ADMIN_PORT,
   );
   const held = await holdFault(fault, (at) => waitForFailover(context, at));
   return { ...held, ...(await readReportedOutage(context)) };
