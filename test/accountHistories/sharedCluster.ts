@@ -59,8 +59,9 @@ export class SharedCluster {
 
   async waitUntilReady(): Promise<void> {
     const { cluster } = this;
+    await initialiseCluster(cluster, CLUSTER_TIMEOUT_MS);
     await cluster.add({ role: "learner" });
-    this.primary = await initialiseCluster(cluster, CLUSTER_TIMEOUT_MS);
+    this.primary = await cluster.waitForPrimary({ limitMs: CLUSTER_TIMEOUT_MS });
     await this.primary.waitForApplicationLogin();
     await this.primary.sql("CREATE TABLE app.lagging (id INT AUTO_INCREMENT PRIMARY KEY)");
     const { certificate, key } = await cluster.authority.issue(["client"], []);

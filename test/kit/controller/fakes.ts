@@ -1,7 +1,7 @@
 /** Fixtures for controller tests: a sample cluster and scriptable agents. */
+import { strictEqual } from "node:assert";
 import { readFileSync, writeFileSync } from "node:fs";
 import { dump } from "js-yaml";
-import { expect } from "vitest";
 import type { InPlaceRebuildRequest } from "../../../api/wire/rebuild";
 import type { AccountsInspection } from "../../../api/wire/accountsInspection";
 import type { AccountsReport, DeclaredObjectState } from "../../../api/wire/accountsReport";
@@ -291,5 +291,5 @@ export function expectToMatchGoldenFile(objects: readonly object[], file: string
   const plain = objects.map((object) => JSON.parse(JSON.stringify(object)) as object);
   const text = plain.map((object) => dump(object, { lineWidth: -1, noRefs: true })).join("---\n");
   if (process.env["UPDATE_GOLDEN"] === "1") writeFileSync(file, text);
-  expect(text).toBe(readFileSync(file, "utf8"));
+  strictEqual(text, readFileSync(file, "utf8"));
 }
