@@ -24,7 +24,7 @@ import { E2E_NAMESPACE, HEALTHY_TIMEOUT_MS } from "../../support/sharedCluster";
 import { waitUntilReplicating, buildSourceReference } from "../../support/replicaClusters";
 
 const SOURCE: ClusterRef = { namespace: E2E_NAMESPACE, name: "ports" };
-/** A group, because a group always has the admin port. */
+/** A group, so that both topologies are checked. */
 const REPLICA: ClusterRef = { namespace: E2E_NAMESPACE, name: "ports-copy" };
 const COMMON = { tls: { required: true, minVersion: "1.3" }, deletion: { volumes: "delete" } };
 const DOCUMENTED = readDocumentedListeners();
@@ -123,11 +123,8 @@ async function probe({ metadata, status }: Pod, port: number) {
 
 async function checkListeners(kind: string): Promise<void> {
   for (const pod of await awaitPods(kind)) {
-    const { name, labels } = pod.metadata;
-    const listeners = DOCUMENTED.filter(
-      ({ pods, port }) =>
-        pods.includes(kind) && (port !== MYSQL_ADMIN_PORT || labels[LABEL.cluster] === REPLICA.name),
-    );
+    const { name } = pod.metadata;
+    const listeners = DOCUMENTED.filter(({ pods }) => pods.includes(kind));
     await expect
       .poll(() => listPodSockets(pod), { ...POLLING, message: name })
       .toEqual(listeners.map(({ socket }) => socket).sort());
