@@ -28,7 +28,6 @@ import {
   type AccountResourceValidators,
   type UserResource,
 } from "./resources";
-import { buildPendingOutcome } from "./outcome";
 import { clearResolvedDeletions, recordLocks, releaseResource, releaseWithoutMysql } from "./deletion";
 import {
   chooseSecretsAccess,

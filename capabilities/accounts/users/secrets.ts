@@ -7,7 +7,6 @@ import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
 import { toSplitSecretValues, type SplitAddress } from "../connection/splitAddress";
 import { createPasswordGenerator } from "../connection/password";
-import type { Secret } from "../../../lib/kube/objects";
 import { recordKubeEvents } from "../../../lib/kube/events";
 import type { ClientCertificateContext as Certificates } from "./clientCertificate";
 import { buildConnectionSecretValues, findDefaultDatabase, parseUriPassword } from "./connection";
