@@ -1,7 +1,6 @@
 /** Configures the member's mysqld from the environment. A witness has no mysqld. */
 import * as path from "node:path";
 import { getInstanceName } from "../../api/kinds/names";
-import { agentSupportsScrypt } from "../../api/wire/earlierReleases";
 import { MYSQL_ADMIN_PORT } from "../../api/wire/agent";
 import { POD_PATHS } from "../../api/wire/paths";
 import { buildEncryptionOptions, getPeerHost, type AgentEnv } from "../runtime/env";
@@ -79,7 +78,6 @@ export async function buildMemberMysqlOptions(
       const { clusterId, formerClusterIds, knownUuids, serverUuids } = store.durable;
       return [...new Set([clusterId, ...formerClusterIds, ...knownUuids, ...serverUuids])];
     },
-    peersSupportScrypt: () => doAllPeersSupportScrypt(env.instance, intents, peers),
     isIntendedVoter: () => getIntendedRole(env.instance) === "voter",
     isIntendedLearner: (member) => getIntendedRole(getInstanceName(member)) === "learner",
     getRequiredDonor: () => intents.current()?.donors?.[env.instance],
@@ -92,15 +90,4 @@ export async function buildMemberMysqlOptions(
     primaryService,
     log: (text, fields) => log.info(fields ?? {}, text),
   };
-}
-
-async function doAllPeersSupportScrypt(
-  self: string,
-  intents: IntentStore,
-  peers: PeerNetwork,
-): Promise<boolean> {
-  const others = intents.current()?.members.filter(({ name }) => name !== self);
-  if (others === undefined) return false;
-  const read = others.map(async ({ name }) => agentSupportsScrypt(await fetchPeerStatus(peers, name)));
-  return (await Promise.all(read).catch(() => [false])).every(Boolean);
 }

@@ -22,7 +22,7 @@ import type { IntentStore } from "../http/intent";
 import type { MemberSummary } from "../topology/member";
 import type { PeerNetwork } from "../peers";
 import type { EndpointPublishOutcome } from "../routing/publish";
-import { ChecksumUnsupportedError, type ChecksumPeers } from "../diagnostics/verify/compare";
+import type { ChecksumPeers } from "../diagnostics/verify/compare";
 
 /** @throws Error if the peer does not respond successfully. */
 export async function fetchPeerStatus(peers: PeerNetwork, instance: string): Promise<MemberStatus> {
@@ -47,7 +47,7 @@ export function selectVerificationPeers(
 /** The time allowed for reading the rows, after the peer has executed the requested GTIDs. */
 const CHECKSUM_READ_TIMEOUT_MS = 40_000;
 
-/** @throws Error if the peer does not respond successfully or is too old to compute checksums. */
+/** @throws Error if the peer does not respond successfully. */
 async function fetchPeerChecksum(
   peers: PeerNetwork,
   instance: string,
@@ -59,10 +59,6 @@ async function fetchPeerChecksum(
     body: JSON.stringify(request),
     timeoutMs: request.waitMs + CHECKSUM_READ_TIMEOUT_MS,
   });
-  if (status === 404)
-    throw new ChecksumUnsupportedError(
-      `the agent of ${instance} runs an older release that cannot compute checksums`,
-    );
   const answer = parseWireMessageJson(CHECKSUM_RESPONSE_SCHEMA, body);
   if (status !== 200 || typeof answer === "string")
     throw new Error(`the agent of ${instance} returned no valid checksum (HTTP ${status})`);
@@ -86,7 +82,7 @@ export async function publishThroughPeer(
   return { result: "unreachable", reason: `the agent of ${instance} responded with HTTP ${reply.status}` };
 }
 
-/** @throws Error if the peer does not respond successfully, as is the case before release 0.5.0. */
+/** @throws Error if the peer does not respond successfully. */
 export async function fetchPrimaryAddresses(
   peers: PeerNetwork,
   instance: string,
@@ -123,7 +119,7 @@ export async function fetchPrimaryWithdrawals(
 
 const DRAIN_TIMEOUTS_MS = { GET: 1_000, POST: 7_000 };
 
-/** @throws Error if the peer does not respond successfully, as is the case before release 0.4.0. */
+/** @throws Error if the peer does not respond successfully. */
 export async function requestPeerDrain(
   peers: PeerNetwork,
   instance: string,

@@ -177,16 +177,13 @@ describe("recovery from quorum loss", () => {
     expect(posted).toEqual([{ type: "recoveryPlanned" }]);
   });
 
-  test.each(["starting", "rewinding"] as const)(
-    "reports a %s mysqld with a code and the phrase that the 0.3.0 plugin matches",
-    async (mysqld) => {
-      state = sampleRaftState({ state: { mysqld } });
-      expect(await recovery.handle({ step: "plan" })).toMatchObject({
-        code: "MysqldStarting",
-        reason: expect.stringContaining(`does not run (${mysqld})`),
-      });
-    },
-  );
+  test.each(["starting", "rewinding"] as const)("reports a %s mysqld with a code", async (mysqld) => {
+    state = sampleRaftState({ state: { mysqld } });
+    expect(await recovery.handle({ step: "plan" })).toMatchObject({
+      code: "MysqldStarting",
+      reason: expect.stringContaining(`does not run (${mysqld})`),
+    });
+  });
 
   test("does nothing if the state has changed, the plan has expired or the token is wrong", async () => {
     const { token } = await plan();

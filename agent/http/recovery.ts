@@ -97,9 +97,7 @@ export class QuorumRecoveryHandler {
   }
 
   /**
-   * Returns the contents of a plan, or the reason why recovery is not possible. Released plugins match the
-   * phrases "nothing is lost", "plan again when it runs" and "plan there first", so the messages must keep
-   * them.
+   * Returns the contents of a plan, or the reason why recovery is not possible.
    */
   private async assess(): Promise<Omit<QuorumRecoveryPlan, "token" | "clusterId"> | QuorumRecoveryRejection> {
     const { topology } = this.ports;

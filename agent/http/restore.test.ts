@@ -147,8 +147,8 @@ describe("restore request", () => {
 
   test("shuts down the agent and mysqld only once when it is sent twice", async () => {
     const wanted = { step: "swap", take: "prepared", clusterId: ID };
-    expect(await handler.handle(wanted)).toEqual({ done: false, keepsAccounts: true });
-    expect(await handler.handle(wanted)).toEqual({ done: false, keepsAccounts: true });
+    expect(await handler.handle(wanted)).toEqual({ done: false });
+    expect(await handler.handle(wanted)).toEqual({ done: false });
     expect(posted).toEqual([{ type: "shutdown" }]);
   });
 
@@ -158,6 +158,6 @@ describe("restore request", () => {
     const reason = "failed to read the current accounts: no answer";
     expect(await swap("prepared")).toEqual({ status: 409, reason });
     mkdirSync(join(volume, "restore/former"));
-    expect(await swap("former")).toEqual({ done: false, keepsAccounts: true });
+    expect(await swap("former")).toEqual({ done: false });
   });
 });

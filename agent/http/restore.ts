@@ -47,16 +47,14 @@ export interface InPlaceRestoreHandler {
   handle(body: unknown): Promise<InPlaceRestoreResponse | InPlaceRestoreRejection>;
 }
 
-const keepsAccounts = true;
-
 export function createInPlaceRestoreHandler(ports: InPlaceRestoreDependencies): InPlaceRestoreHandler {
   const swap = async (
     request: RestoreSwapRequest,
   ): Promise<InPlaceRestoreResponse | InPlaceRestoreRejection> => {
     const { log, paths, topology, preserveAccounts = preserveLocalServerAccounts } = ports;
     const { id, clusterId } = topology.member();
-    if (clusterId === request.clusterId) return { done: true, keepsAccounts }; // The earlier response was lost.
-    if (isDataSwapPending(paths, request.clusterId)) return { done: false, keepsAccounts };
+    if (clusterId === request.clusterId) return { done: true }; // The earlier response was lost.
+    if (isDataSwapPending(paths, request.clusterId)) return { done: false };
     const blocker = findDataSwapBlocker(
       getInstanceName(id),
       topology.getSwapReadiness(),
@@ -77,7 +75,7 @@ export function createInPlaceRestoreHandler(ports: InPlaceRestoreDependencies): 
     await requestDataSwap(paths, request);
     log.warn(request, "in-place restore: stopping mysqld to swap the data directory");
     topology.close();
-    return { done: false, keepsAccounts };
+    return { done: false };
   };
   return {
     async handle(body) {

@@ -121,8 +121,6 @@ export interface ManagedMysqldOptions {
   secrets(): Promise<AccountSecrets>;
   /** Undefined if the data is not encrypted. */
   readonly encryption?: MemberEncryptionConfig & { readonly binlog: boolean };
-  /** See accountDigests.ts. Undefined if there are no other members. */
-  peersSupportScrypt?(): Promise<boolean>;
   /** Names the holder of a lock that replication is waiting for. `isOwn` recognises Porpoise's sessions. */
   readonly readReplicationBlocker?: (
     run: (

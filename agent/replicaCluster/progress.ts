@@ -49,7 +49,7 @@ export class ReplicationProgress {
 
   constructor(private readonly startedAt: number) {}
 
-  /** `source` is absent when the link reads an archive or is of an older release: only the channel counts. */
+  /** `source` is absent when the link reads an archive: only the channel counts. */
   recordSource(source: LinkFeedStatus["source"], now: number): void {
     this.sourceError = source?.error;
     if (this.sourceError !== undefined) return;

@@ -129,8 +129,7 @@ class Supervisor {
     const refusedBundle = this.agent.rejectionReason;
     const rssBytes = process.memoryUsage.rss();
     const { lastCrash: lastEnd } = crashRecorder;
-    const output = logFormatter.current;
-    return { ...this.mysqld.state, shuttingDown, rssBytes, refusedBundle, lastEnd, output };
+    return { ...this.mysqld.state, shuttingDown, rssBytes, refusedBundle, lastEnd };
   }
 
   private shutdown(): void {

@@ -90,7 +90,7 @@ export class MysqldChildProcess {
     private readonly log: (text: string) => void,
   ) {}
 
-  get state(): Omit<SupervisorState, "shuttingDown" | "rssBytes" | "output" | "lastEnd"> {
+  get state(): Omit<SupervisorState, "shuttingDown" | "rssBytes" | "lastEnd"> {
     return {
       pid: this.running?.pid,
       kind: this.running?.kind,
@@ -202,7 +202,7 @@ export class MysqldChildProcess {
   }
 
   /** Only a renewed lease resumes a suspended mysqld (I7). */
-  renewLease(forMs: number, maxSuspendMs = 0): void {
+  renewLease(forMs: number, maxSuspendMs: number): void {
     if (forMs <= 0) return;
     this.watchdog = { ...extendWatchdogLease(this.watchdog, performance.now(), forMs), maxSuspendMs };
     if (this.running?.suspension === undefined) this.scheduleLeaseCheck();

@@ -61,7 +61,6 @@ export interface TryAgentBundleRequest {
   readonly do: typeof SUPERVISOR_COMMAND.tryBundle;
   readonly path: string;
 }
-/** A supervisor that supports this request reports `output` in its state. */
 export interface SetPodLogSettingsRequest {
   readonly do: typeof SUPERVISOR_COMMAND.setLogSettings;
   readonly settings: PodLogSettings;
@@ -79,10 +78,9 @@ export type MessageToSupervisor =
   | (SupervisorRequest & { readonly id: number })
   /**
    * The lease lasts for `forMs`. After that, mysqld may stay suspended for `suspendMs` before it is killed.
-   * Older agents omit `suspendMs`.
    */
-  | { readonly do: typeof SUPERVISOR_COMMAND.renewLease; readonly forMs: number; readonly suspendMs?: number }
-  /** Ends the lease now. It is sent only to a supervisor that reports `canSuspend`, and gets no response. */
+  | { readonly do: typeof SUPERVISOR_COMMAND.renewLease; readonly forMs: number; readonly suspendMs: number }
+  /** Ends the lease now. It gets no response. */
   | { readonly do: "suspend" };
 
 /** mysqld exits with this code when it needs to be restarted, as it does after a clone. */
@@ -107,10 +105,10 @@ export interface SupervisorState {
   readonly pid?: number;
   readonly kind?: MysqldRunKind;
   readonly armed: boolean;
-  /** The supervisor can suspend mysqld. Older supervisors omit this and always kill it. */
-  readonly canSuspend?: boolean;
+  /** Only agents of 0.6.0 read this. */
+  readonly canSuspend?: true;
   readonly lastExit?: MysqldExit;
-  /** The errors that the last mysqld logged. Older supervisors omit this. */
+  /** The errors that the last mysqld logged. */
   readonly complaints?: readonly string[];
   readonly shuttingDown: boolean;
   readonly rssBytes: number;
@@ -118,8 +116,6 @@ export interface SupervisorState {
   readonly refusedBundle?: string;
   /** The last unexpected exit of mysqld, including one in a previous container. */
   readonly lastEnd?: MysqldCrashReport;
-  /** The log settings in effect. Older supervisors omit this and always print text. */
-  readonly output?: PodLogSettings;
 }
 
 export type SupervisorResponse =

@@ -33,7 +33,7 @@ test.each([
   expect(parseProcessActivity(stat)).toEqual({ isStopped, ticks: 155 });
 });
 
-test("I7: for an older agent, the watchdog kills an armed mysqld when its lease expires, and not before", () => {
+test("I7: without a time for suspension, the watchdog kills an armed mysqld when its lease expires, and not before", () => {
   const armed = armWatchdog(extendWatchdogLease(DISARMED_WATCHDOG, 1_000, 600), 1_100, 200);
   expect(getWatchdogRemainingMs(armed, 1_100)).toBe(500);
   expect(getWatchdogRemainingMs(armed, 1_599)).toBe(1);

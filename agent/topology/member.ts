@@ -96,7 +96,7 @@ export interface ReadEndpointCandidate {
   readonly instance: string;
   /** The pod's IP address, or "" if unknown. */
   readonly ip: string;
-  /** The pod's node. Agents of earlier releases do not report it. */
+  /** The pod's node. */
   readonly node?: string;
   readonly podUid?: string;
   /** The member's mysqld is replicating and accepts clients. */

@@ -88,8 +88,6 @@ export const ANNOTATION = {
   testRestore: "porpoise.dev/test-restore",
   /** On the data EndpointSlices: the term whose leader wrote them. */
   term: "porpoise.dev/term",
-  /** On a StatefulSet: the last `kubectl rollout restart` that has been handled, or "never". */
-  restartedAt: "porpoise.dev/restarted-at",
   /**
    * On `<c>-tls` with an externally signed certificate: its source, and the earliest expiry in its chain (RFC
    * 3339).
@@ -147,8 +145,6 @@ export const ANNOTATION = {
   templateHeld: "porpoise.dev/template-held",
   /** On the proxy Deployment: the cluster ID that its pods have followed an in-place restore to. */
   restoredClusterId: "porpoise.dev/restored-cluster-id",
-  /** On a StatefulSet, or the pod of a recreated one: a change of ephemeral storage restarts the pod. */
-  ephemeralStorageChanged: "porpoise.dev/ephemeral-storage-changed",
   /** On a MySQLCluster with scheduled hours: whether the last scheduled action was a start or a stop. */
   scheduledState: "porpoise.dev/hours",
   /**

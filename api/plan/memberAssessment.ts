@@ -106,7 +106,7 @@ function findMysqldProblem({ mysqld, cause, corruption }: MemberStatus): MemberF
 }
 
 function findDataProblem(member: MemberStatus): MemberFinding | undefined {
-  const error = getApplierError(member)?.slice(0, MAX_ERROR_LENGTH);
+  const error = member.applierError?.slice(0, MAX_ERROR_LENGTH);
   if (error !== undefined)
     return { state: "ApplierStopped", problem: `has stopped applying transactions (${error})` };
   if (member.corruption) return { state: "Corrupt", problem: "has corrupt data" };
@@ -114,13 +114,6 @@ function findDataProblem(member: MemberStatus): MemberFinding | undefined {
     return { state: "Empty", problem: "has an empty volume" };
   return member.abstains && { state: "CatchingUp", problem: "cannot be elected until it has caught up" };
 }
-
-/** Agents up to 0.5.0 quote the error only in their phase, as a follower or after a failed promotion. */
-const QUOTED_APPLIER_ERROR =
-  /(?:the replication applier stopped: |is being retried: (?=.*(?:Coordinator stopped|Worker \d+ failed|Could not execute)))(.*)/s;
-
-const getApplierError = ({ applierError, rebuildsInPlace, phase }: MemberStatus): string | undefined =>
-  applierError ?? (rebuildsInPlace ? undefined : QUOTED_APPLIER_ERROR.exec(phase)?.[1]);
 
 /** Returns the open primary or, without one, the winner of the latest election. */
 export function findElectedLeader(statuses: readonly MemberStatus[]): MemberStatus | undefined {

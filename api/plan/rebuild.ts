@@ -15,8 +15,8 @@ import { resourceNames } from "../kinds/names";
 import { describeUniqueCommits } from "./uniqueCommits";
 
 export interface RebuildObstacle {
-  /** `refused` is final. `blocked` and `oldAgent` end with the remedy, and `waiting` ends by itself. */
-  readonly verdict: "refused" | "blocked" | "oldAgent" | "waiting";
+  /** `refused` is final. `blocked` ends with the remedy, and `waiting` ends by itself. */
+  readonly verdict: "refused" | "blocked" | "waiting";
   /** A clause that follows the member's name. */
   readonly problem: string;
   readonly remedy: string;
@@ -173,8 +173,8 @@ function decideInPlace(target: AssessedMember, { needsNewVolume }: RebuildOption
     return obstruct("blocked", "could not rejoin with a new volume", "Rebuild it with from: clone.");
   if (target.rebuildsInPlace) return { verdict: "inPlace" };
   return obstruct(
-    "oldAgent",
-    "must be cloned in place, which needs a running mysqld and an agent of 0.6.0 or later",
-    `Delete pod ${resourceNames.pod(target.name)} first, which updates its agent.`,
+    "blocked",
+    "must be cloned in place, which needs a running mysqld",
+    `Check the log of pod ${resourceNames.pod(target.name)}, and retry when mysqld is running.`,
   );
 }

@@ -1,6 +1,6 @@
 /**
  * The leader sends these requests to the target of a switchover. GET counts its application connections. POST
- * waits until it has left the read endpoints, and closes them while they are idle. Since 0.4.0.
+ * waits until it has left the read endpoints, and closes them while they are idle.
  */
 import { countSchema, objectSchema, type InferMessage } from "./schema";
 

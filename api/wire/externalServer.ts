@@ -74,7 +74,7 @@ export const ACCOUNT_FINGERPRINT_SCHEMA = objectSchema({
   password: stringSchema,
   privileges: stringSchema,
   isLocked: booleanSchema,
-  /** TLS requirements, limits, password options, grant options and default roles. Absent in earlier releases. */
+  /** TLS requirements, limits, password options, grant options and default roles. */
   options: maybe(stringSchema),
 });
 export type AccountFingerprint = InferMessage<typeof ACCOUNT_FINGERPRINT_SCHEMA>;
@@ -93,7 +93,7 @@ export const EXTERNAL_SERVER_STATE_SCHEMA = objectSchema({
   open: maybe(stringSchema),
   /** Whether the endpoints are read-only for administrators too. */
   isSealed: booleanSchema,
-  /** The accounts that can write despite `read_only`. Earlier releases do not report them. */
+  /** The accounts that can write despite `read_only`. */
   bypassers: maybe(listSchema(stringSchema)),
   /** Absent while the link is not streaming the binary log. */
   lastChange: maybe(MIGRATED_CHANGE_MARKER_SCHEMA),

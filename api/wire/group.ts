@@ -78,7 +78,7 @@ export const GROUP_MEMBER_REPORT_SCHEMA = objectSchema({
   /** The member lags because its applier is waiting for a client's lock. */
   waitsForLock: trueOrAbsentSchema,
   address: stringSchema,
-  /** The pod's node. Agents of earlier releases omit it. */
+  /** The pod's node. */
   node: maybe(stringSchema),
   /** Absent for pods that were created before 0.6.0. */
   podUid: maybe(stringSchema),

@@ -21,9 +21,7 @@ const DESIRED_MEMBER = pipe(
   objectSchema({
     /** Instance name, e.g. "shop-0". */
     name: nameSchema,
-    /**
-     * A voter acknowledges commits and votes. A witness votes but holds no data. A learner only replicates.
-     */
+    /** A voter acknowledges commits and votes. A witness votes but holds no data. A learner only replicates. */
     role: enumSchema("voter", "witness", "learner"),
     /** A learner's pool, which is served by Service `<c>-<pool>`. */
     pool: maybe(nameSchema),
@@ -113,7 +111,7 @@ export const CLUSTER_INTENT_SCHEMA = objectSchema({
   formerClusterIds: listSchema(uuidSchema),
   /**
    * The ID that a data swap gives the cluster if it commits. It is sent with `stopped`. A later intent that does
-   * not name this ID revokes it. Since 0.6.0.
+   * not name this ID revokes it.
    */
   pendingClusterId: maybe(uuidSchema),
   /** The pending IDs that were never committed, oldest first. Each agent maintains this list on its volume. */

@@ -28,7 +28,7 @@ export const JOB_PROGRESS_SCHEMA = objectSchema({
   part: maybe(truncatedStringSchema(160)),
   /** Why a request to the store is being retried, such as "no response". */
   storeProblem: maybe(truncatedStringSchema(40)),
-  /** When the Job last made progress, in milliseconds since the epoch. Older releases omit this. */
+  /** When the Job last made progress, in milliseconds since the epoch. */
   advancedAtMs: maybe(amount),
 });
 export type JobProgress = InferMessage<typeof JOB_PROGRESS_SCHEMA>;

@@ -50,7 +50,7 @@ export type TablespaceEncryption = InferMessage<typeof TABLESPACE_ENCRYPTION>;
 const KEYRING_STATUS = objectSchema({
   /** The fingerprint of the user's key, equal on every member. Absent until the keyring has been opened. */
   closedBy: maybe(stringSchema),
-  /** When that key replaced another one (RFC 3339). Agents up to 0.5.0 omit this and the next field. */
+  /** When that key replaced another one (RFC 3339). */
   keyChangedAt: maybe(stringSchema),
   /** The key looks like text that a program wrote by accident. */
   hasSuspectKey: trueOrAbsentSchema,
@@ -62,7 +62,7 @@ const KEYRING_STATUS = objectSchema({
   rotation: maybe(stringSchema),
   /** Why this running member would fail to restart. */
   problem: maybe(stringSchema),
-  /** Absent until the agent has checked them. Agents up to 0.3.0 never do. */
+  /** Absent until the agent has checked them. */
   tablespaces: maybe(TABLESPACE_ENCRYPTION),
 });
 export type KeyringStatus = InferMessage<typeof KEYRING_STATUS>;
@@ -72,7 +72,7 @@ const DYNAMIC_OPTIONS_STATUS = objectSchema({
   pending: maybe(booleanSchema),
   /** MySQL's error for each option whose value it rejected. */
   refused: maybe(mapSchema(stringSchema)),
-  /** The agent resets removed options to their defaults (earlierReleases.ts). */
+  /** Only release 0.6.0 reads this. */
   takesBack: trueOrAbsentSchema,
 });
 export type DynamicOptionsStatus = InferMessage<typeof DYNAMIC_OPTIONS_STATUS>;
@@ -98,7 +98,7 @@ const PEER_STATUS = objectSchema({
   answeredMsAgo: maybe(numberSchema),
   /** The member replicates from this leader. */
   receiving: booleanSchema,
-  /** The member could take part in an election now. Agents up to 0.4.0 omit this. */
+  /** The member could take part in an election now. */
   canVote: maybe(booleanSchema),
   lagMs: maybe(numberSchema),
 });
@@ -132,7 +132,7 @@ const FAILOVER_RECORD = objectSchema({
   term: numberSchema,
   /** The last primary that was open for writes. It may be the same member as `to`. */
   from: maybe(stringSchema),
-  /** The term in which `from` was open. Agents up to 0.4.0 omit this, and count any leader as a primary. */
+  /** The term in which `from` was open. */
   fromTerm: maybe(numberSchema),
   to: stringSchema,
   reason: openEnumSchema<
@@ -140,7 +140,7 @@ const FAILOVER_RECORD = objectSchema({
   >(),
   /** The duration of each phase, from the start of the election until the primary accepted writes. */
   phasesMs: mapSchema(numberSchema),
-  /** The time since this member last knew of a primary. Absent if it knew none, and in agents up to 0.3.0. */
+  /** The time since this member last knew of a primary. Absent if it knew none. */
   outageMs: maybe(numberSchema),
   /** Writes may have stopped before the period that `outageMs` covers. */
   outageIsMinimum: trueOrAbsentSchema,
@@ -158,7 +158,7 @@ const MEMBER_CLONE_STATUS = objectSchema({
   copiedBytes: maybe(numberSchema),
   /** MySQL's estimate, which grows with each stage. */
   totalBytes: maybe(numberSchema),
-  /** The recent rate. Agents up to 0.5.0 omit this. */
+  /** The recent rate. */
   bytesPerSecond: maybe(numberSchema),
   remainingSeconds: maybe(numberSchema),
 });
@@ -172,7 +172,7 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
   /** The generation of the agent's current intent, or 0 if it has none yet. */
   generation: numberSchema,
   epoch: maybe(numberSchema),
-  /** Whether the intent forbids electing a primary, and this member accepts no writes. 0.1.0 omits this. */
+  /** Whether the intent forbids electing a primary, and this member accepts no writes. */
   closed: maybe(booleanSchema),
   /** The cluster that the volume belongs to. Absent until the member has joined one. */
   clusterId: maybe(stringSchema),
@@ -180,7 +180,7 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
    * The ids that the cluster had before recoveries from quorum loss, oldest first. Absent if there are none.
    */
   formerClusterIds: maybe(listSchema(stringSchema)),
-  /** These two come from the intent that is stored on the volume. Since 0.6.0. */
+  /** These two come from the intent that is stored on the volume. */
   pendingClusterId: maybe(stringSchema),
   revokedClusterIds: maybe(listSchema(stringSchema)),
   /** A role that a later release adds is read as "unknown". */
@@ -205,16 +205,16 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
    * On the leader: what it is waiting for before the membership can match the intent. Absent if it matches.
    */
   waitsFor: maybe(stringSchema),
-  /** On the leader, if `failover.zones` is set. Older agents omit this. */
+  /** On the leader, if `failover.zones` is set. */
   secondZone: maybe(ZONE_DURABILITY_STATUS),
-  /** On the leader: commits do not wait for any replica. Older agents omit this. */
+  /** On the leader: commits do not wait for any replica. */
   lossy: maybe(booleanSchema),
   /** Set with the Group Replication topology. */
   group: maybe(
     objectSchema({
       /** The instances that accept writes, as far as this member knows. */
       writers: listSchema(stringSchema),
-      /** The group is in multi-primary mode, or has not finished leaving it. Older agents omit this. */
+      /** The group is in multi-primary mode, or has not finished leaving it. */
       isMultiPrimary: maybe(booleanSchema),
       /** The number of transactions queued for certification on this member. */
       certifying: numberSchema,
@@ -222,7 +222,7 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
       conflicts: numberSchema,
     }),
   ),
-  /** On a group's primary: the tables to which Group Replication rejects writes. Older agents omit this. */
+  /** On a group's primary: the tables to which Group Replication rejects writes. */
   unwritableTables: maybe(UNWRITABLE_TABLES),
   /** On the leader: all its peers, including unresponsive ones. */
   peers: maybe(listSchema(PEER_STATUS)),
@@ -236,7 +236,7 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
   cause: maybe(stringSchema),
   /**
    * Classifies `cause`. With "KeyringUnavailable", the encryption keys cannot be read, and no MySQL option
-   * is at fault. Agents up to 0.3.0 send only the text.
+   * is at fault.
    */
   causeReason: maybe(openEnumSchema<"KeyringUnavailable" | "OutOfMemory" | "Other">()),
   /** Which startup step failed, and why. The member stays closed until a retry succeeds. */
@@ -250,17 +250,16 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
   crowd: maybe(stringSchema),
   rootBlocker: maybe(ROOT_BLOCKER_SCHEMA),
   mysqld: openEnumSchema<MysqldState>(),
-  /** Set while the member receives a clone. Agents up to 0.3.0 omit this. */
+  /** Set while the member receives a clone. */
   clone: maybe(MEMBER_CLONE_STATUS),
   mysqlVersion: maybe(stringSchema),
   /**
-   * The port on which other members connect to this mysqld, and the port that it replicates from. 0.1.0 omits
-   * this.
+   * The port on which other members connect to this mysqld, and the port that it replicates from.
    */
   ports: maybe(objectSchema({ members: numberSchema, source: maybe(numberSchema) })),
   /**
    * Digests (activeCertificate.ts) of the certificates loaded by the agent, by mysqld and by mysqld's
-   * replication port (`entrance`). 0.1.0 omits this.
+   * replication port (`entrance`).
    */
   certificates: maybe(
     objectSchema({ agent: stringSchema, mysqld: maybe(stringSchema), entrance: maybe(stringSchema) }),
@@ -268,7 +267,7 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
   serverUuid: maybe(stringSchema),
   executed: maybe(stringSchema),
   received: maybe(stringSchema),
-  /** The GTIDs that are no longer in the binary logs. 0.1.0 omits this. */
+  /** The GTIDs that are no longer in the binary logs. */
   purged: maybe(stringSchema),
   /** A former primary keeps mysqld stopped until it reaches the other members, so its GTIDs are unknown. */
   waitsForOthers: trueOrAbsentSchema,
@@ -283,26 +282,23 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
   writesBlocked: maybe(objectSchema({ since: stringSchema, by: stringSchema })),
   /** Semi-synchronous clients that this instance disconnected in the last hour, newest first. */
   externalAcknowledgers: maybe(listSchema(EXTERNAL_ACKNOWLEDGER)),
-  /** Which data-safety fixes the agent has (safetyFixes.ts). Absent before 0.4.0. */
+  /** Which data-safety fixes the agent has (safetyFixes.ts). */
   safetyLevel: maybe(numberSchema),
-  /** Set while the member's data is known to be corrupt. Older agents omit this. */
+  /** Set while the member's data is known to be corrupt. */
   corruption: maybe(CORRUPTION_SCHEMA),
   /** GTIDs that make this member diverged; empty when it is not. */
   errant: stringSchema,
-  /** GTIDs that are known to have changed no data, such as FLUSH. Agents up to 0.5.0 omit this. */
+  /** GTIDs that are known to have changed no data, such as FLUSH. */
   harmless: maybe(stringSchema),
-  /**
-   * MySQL's error, from when the applier stops until it gets past the transaction that failed. Agents up to
-   * 0.5.0 report it only in `phase`.
-   */
+  /** MySQL's error, from when the applier stops until it gets past the transaction that failed. */
   applierError: maybe(stringSchema),
-  /** The member has lost transactions that it acknowledged (protocol.md, Abstaining). Since 0.6.0. */
+  /** The member has lost transactions that it acknowledged (protocol.md, Abstaining). */
   abstains: trueOrAbsentSchema,
-  /** The last terms that the member won, received in and has the barrier of, which abstainers vote by. Since 0.6.0. */
+  /** The last terms that the member won, received in and has the barrier of, which abstainers vote by. */
   lastTerms: maybe(objectSchema({ won: numberSchema, received: numberSchema, barrier: numberSchema })),
-  /** For how long this agent has paused clients in stalls that it rode out as the primary. Since 0.6.0. */
+  /** For how long this agent has paused clients in stalls that it rode out as the primary. */
   suspendedMs: maybe(numberSchema),
-  /** The agent supports POST /v1/rebuild (rebuild.ts). Group members and agents up to 0.5.0 do not. */
+  /** The agent supports POST /v1/rebuild (rebuild.ts). Group members do not. */
   rebuildsInPlace: trueOrAbsentSchema,
   /** The number of voters, how many of them an election needs, and how many are reachable. */
   quorum: maybe(objectSchema({ voters: numberSchema, needed: numberSchema, alive: numberSchema })),
@@ -326,17 +322,16 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
       totalBytes: numberSchema,
       ownBytes: maybe(numberSchema),
       formerBytes: maybe(numberSchema),
-      /** The part of `ownBytes` that is binary and relay logs. Agents up to 0.3.0 omit this. */
+      /** The part of `ownBytes` that is binary and relay logs. */
       logBytes: maybe(numberSchema),
     }),
   ),
-  /** Set while mysqld runs. Older agents omit this. */
+  /** Set while mysqld runs. */
   diskProbe: maybe(DISK_PROBE_SCHEMA),
-  /** On a writable primary. Older agents omit this. */
+  /** On a writable primary. */
   writeProbe: maybe(WRITE_PROBE_SCHEMA),
-  /** Agents up to 0.5.0 omit this, so their clones keep the lowest limit. */
   load: maybe(MEMBER_LOAD_SCHEMA),
-  /** The last unexpected exit of mysqld, with its last errors. Older releases omit this. */
+  /** The last unexpected exit of mysqld, with its last errors. */
   lastEnd: maybe(
     objectSchema({
       at: stringSchema,
@@ -344,7 +339,7 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
       how: stringSchema,
       errors: listSchema(stringSchema),
       reason: maybe(openEnumSchema<"OutOfMemory">()),
-      /** Meaningful only if the exit was an OOM kill. Agents up to 0.4.0 omit this. */
+      /** Meaningful only if the exit was an OOM kill. */
       suspect: maybe(MEMORY_SUSPECT_SCHEMA),
     }),
   ),
@@ -353,17 +348,15 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
     objectSchema({
       term: numberSchema,
       at: stringSchema,
-      /** Absent if the member closed as planned, with `topology: group`, and in agents up to 0.4.0. */
+      /** Absent if the member closed as planned, and with `topology: group`. */
       cause: maybe(openEnumSchema<"mysqld-died" | "stalled" | "leader-silent">()),
     }),
   ),
   pid: maybe(objectSchema({ mysqld: maybe(numberSchema), agent: numberSchema })),
   rssBytes: maybe(objectSchema({ agent: numberSchema, supervisor: maybe(numberSchema) })),
-  /** mysqld's private memory. Older agents omit this. */
+  /** mysqld's private memory. */
   mysqldBytes: maybe(numberSchema),
-  /**
-   * The size of the dirty pages in the buffer pool, which a shutdown has to flush. Older agents omit this.
-   */
+  /** The size of the dirty pages in the buffer pool, which a shutdown has to flush. */
   dirtyBytes: maybe(numberSchema),
   /** The configured replication delay of a delayed read replica. */
   delayMs: maybe(numberSchema),
@@ -380,20 +373,14 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
    * On the primary: remote root access is requested, but an unmanaged account already has that name and host.
    */
   isRootTaken: trueOrAbsentSchema,
-  /**
-   * On the primary: whether client writes are rejected, as the intent specified at its promotion. Agents that
-   * do not support the setting omit this.
-   */
+  /** On the primary: whether client writes are rejected, as the intent specified at its promotion. */
   refusesWrites: maybe(booleanSchema),
-  /** On the primary of a cluster that is paired with another (site.ts). Older agents omit this. */
+  /** On the primary of a cluster that is paired with another (site.ts). */
   site: maybe(SITE_STATUS_SCHEMA),
   /** Set on an encrypted member. */
   keyring: maybe(KEYRING_STATUS),
-  /** The agent can read scrypt account digests (earlierReleases.ts). */
+  /** Only release 0.6.0 reads these two. */
   readsScrypt: trueOrAbsentSchema,
-  /**
-   * The agent supports manual fencing: it keeps mysqld stopped while the intent says so. Older agents do not.
-   */
   fences: trueOrAbsentSchema,
   /** mysqld is stopped because the member was fenced manually. */
   fenced: maybe(objectSchema({ by: stringSchema, since: stringSchema })),

@@ -36,7 +36,7 @@ export const PUBLISH_REQUEST_SCHEMA = objectSchema({
   term: positiveIntegerSchema,
   leader: nameSchema,
   endpoints: boundedListSchema(PUBLISHED_ENDPOINT, MAX_ENDPOINTS),
-  /** Endpoints that keep their connections but receive no new ones. Agents of earlier releases omit them. */
+  /** Endpoints that keep their connections but receive no new ones. */
   draining: maybe(boundedListSchema(PUBLISHED_ENDPOINT, MAX_ENDPOINTS)),
   /** Terms are comparable only within one cluster ID, and a quorum recovery assigns a new ID. */
   clusterId: maybe(stringSchema),
@@ -45,7 +45,7 @@ export const PUBLISH_REQUEST_SCHEMA = objectSchema({
 });
 export type PublishEndpointsRequest = InferMessage<typeof PUBLISH_REQUEST_SCHEMA>;
 
-/** GET returns the primary Service's addresses, for a member that cannot read them itself. Since 0.5.0. */
+/** GET returns the primary Service's addresses, for a member that cannot read them itself. */
 export const PRIMARY_ADDRESSES_PATH = "/v1/primary-addresses";
 
 export const PRIMARY_ADDRESSES_SCHEMA = objectSchema({

@@ -78,11 +78,11 @@ const HEALTH = objectSchema({
     transform((ms) => ms ?? Infinity),
   ),
   address: stringSchema,
-  /** The pod's node. Agents of earlier releases omit it. */
+  /** The pod's node. */
   node: maybe(stringSchema),
   /** Absent for pods that were created before 0.6.0. */
   podUid: maybe(stringSchema),
-  /** The applier cannot get past a transaction, so the member could not open as the primary. Since 0.6.0. */
+  /** The applier cannot get past a transaction, so the member could not open as the primary. */
   isApplierStopped: maybe(booleanSchema),
 });
 export type FollowerHealth = InferMessage<typeof HEALTH>;
@@ -172,7 +172,7 @@ export const RAFT_MESSAGE_SCHEMAS = {
      * does not know whether it has received it checks and replies immediately.
      */
     marker: maybe(gtidSetSchema),
-    /** This includes `harmless`, which agents before 0.6.0 must not take for errant. */
+    /** This includes `harmless`. */
     electedSet: gtidSetSchema,
     /** The GTIDs that are known to have changed no data (agent/raft/core/harmless.ts). */
     harmless: maybe(gtidSetSchema),
@@ -256,13 +256,12 @@ export const RAFT_MESSAGE_SCHEMAS = {
   }),
 
   /**
-   * Asks a silent leader whether it still leads. It is sent only to leaders that report `canSuspend`, because
-   * agents before 0.5.0 reject it. Only a member that does not lead replies.
+   * Asks a silent leader whether it still leads. Only a member that does not lead replies.
    */
   leaderQuery: objectSchema({ type: literal("leaderQuery"), ...ENVELOPE, term: countSchema }),
   notLeader: objectSchema({ type: literal("notLeader"), ...ENVELOPE }),
 
-  /** Renews only the lease, while a member waits for its disk. Agents before 0.4.0 reject both messages. */
+  /** Renews only the lease, while a member waits for its disk. */
   keepAlive: objectSchema({ type: literal("keepAlive"), ...ENVELOPE, term: countSchema, round: countSchema }),
   keepAliveReply: objectSchema({
     type: literal("keepAliveReply"),

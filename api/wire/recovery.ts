@@ -47,9 +47,9 @@ export const QUORUM_RECOVERY_PLAN_SCHEMA = objectSchema({
   missing: listSchema(stringSchema),
   /** Names what may be lost, in one sentence. */
   mayBeLost: stringSchema,
-  /** The recovery discards nothing, so it needs no consent. Agents up to 0.5.0 omit this. */
+  /** The recovery discards nothing, so it needs no consent. */
   lossless: trueOrAbsentSchema,
-  /** The survivor has corrupt data, so the plan of an intact member is preferred. Since 0.6.0. */
+  /** The survivor has corrupt data, so the plan of an intact member is preferred. */
   corrupt: trueOrAbsentSchema,
 });
 export type QuorumRecoveryPlan = InferMessage<typeof QUORUM_RECOVERY_PLAN_SCHEMA>;
@@ -57,7 +57,7 @@ export type QuorumRecoveryPlan = InferMessage<typeof QUORUM_RECOVERY_PLAN_SCHEMA
 export const QUORUM_RECOVERY_RESULT_SCHEMA = objectSchema({ clusterId: stringSchema });
 export type QuorumRecoveryResult = InferMessage<typeof QUORUM_RECOVERY_RESULT_SCHEMA>;
 
-/** Accompanies the `reason` of a rejection. Agents before 0.4.0 do not send it. */
+/** Accompanies the `reason` of a rejection. */
 export type RecoveryRejectionCode = "HasQuorum" | "MysqldStarting" | "NotPossible";
 
 export const RECOVERY_PLAN_TTL_MS = 10 * 60_000;

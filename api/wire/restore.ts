@@ -49,7 +49,7 @@ export type InPlaceRestoreRequest = InferMessage<typeof IN_PLACE_RESTORE_REQUEST
 export const IN_PLACE_RESTORE_RESPONSE_SCHEMA = objectSchema({
   /** False while the agent is restarting for the swap. Its status then reports the new cluster ID. */
   done: booleanSchema,
-  /** After a swap, the current accounts are applied to the new data. Controllers up to 0.5.0 expect this. */
+  /** Agents of 0.6.0 send this. It has no effect. */
   keepsAccounts: trueOrAbsentSchema,
 });
 export type InPlaceRestoreResponse = InferMessage<typeof IN_PLACE_RESTORE_RESPONSE_SCHEMA>;

@@ -43,14 +43,14 @@ export const AGENT_ROUTE_SCHEMA = objectSchema({
   ip: stringSchema,
   /** The endpoints of `<c>-replicas`. Only the leader reports them, once it has selected them. */
   readers: maybe(boundedListSchema(BACKEND_ADDRESS, MAX_MEMBERS)),
-  /** Members that respond but no longer serve reads, whose running statements may finish. Since 0.4.0. */
+  /** Members that respond but no longer serve reads, whose running statements may finish. */
   draining: maybe(boundedListSchema(BACKEND_ADDRESS, MAX_MEMBERS)),
   /**
    * The leader is about to switch over. It waits for a limited time while a proxy that can pause its clients
-   * polls with `&preparing=1`. Since 0.4.0.
+   * polls with `&preparing=1`.
    */
   plansSwitchover: maybe(booleanSchema),
-  /** The number of connections that one pooling proxy may use on this member. Since 0.4.0. */
+  /** The number of connections that one pooling proxy may use on this member. */
   poolSize: maybe(countSchema),
   /** The known addresses of the other agents. */
   others: listSchema(nameSchema),

@@ -170,7 +170,6 @@ export const WRITER_ROLE_REQUEST_SCHEMA = variant("do", [
 ]);
 export type WriterRoleRequest = InferMessage<typeof WRITER_ROLE_REQUEST_SCHEMA> | TransactionSkipRequest;
 
-/** A skip has its own path, so that an agent before 0.4.0 answers 404 and is recognised as too old. */
 export const getSiteRequestPath = (request: WriterRoleRequest): string =>
   request.do === "skip" ? "/v1/skip" : "/v1/site";
 
@@ -217,11 +216,11 @@ export const SITE_STATUS_SCHEMA = objectSchema({
   hasApplierError: maybe(booleanSchema),
   /** That transaction's GTID, if known. */
   failedGtid: maybe(gtidSetSchema),
-  /** The problem is that the source has purged binary logs that this cluster needs. Since 0.6.0. */
+  /** The problem is that the source has purged binary logs that this cluster needs. */
   isSourcePurged: maybe(booleanSchema),
-  /** The session whose lock replication is waiting for. Since 0.6.0. */
+  /** The session whose lock replication is waiting for. */
   blocker: maybe(ROOT_BLOCKER_SCHEMA),
-  /** The leader rejects clients, because their locks delayed a promotion. Since 0.6.0. */
+  /** The leader rejects clients, because their locks delayed a promotion. */
   rejectsClients: maybe(booleanSchema),
   /** Transactions that the source is known to have and this cluster lacks. */
   missingGtids: maybe(gtidSetSchema),
@@ -266,7 +265,7 @@ export const WRITER_ROLE_RESPONSE_SCHEMA = objectSchema({
   gtids: gtidSetSchema,
   /** For `awaitGtids`, `forcePromotion` and `markExecuted`: the number of transactions still missing. */
   missing: countSchema,
-  /** The UUIDs under which its own cluster commits. Agents before 0.4.0 do not send them. */
+  /** The UUIDs under which its own cluster commits. */
   clusterUuids: maybe(listSchema(stringSchema)),
   purged: maybe(gtidSetSchema),
   /** The transactions that the cluster had at its last forced promotion. */

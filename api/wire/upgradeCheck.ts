@@ -26,7 +26,7 @@ export type UpgradeFinding = InferMessage<typeof UPGRADE_FINDING>;
 export const UPGRADE_CHECK_RESPONSE_SCHEMA = objectSchema({
   /** One message for each removed feature, with the affected objects and the remedy. */
   gone: listSchema(stringSchema),
-  /** The same with details. Absent from agents before 0.4.0, whose check is incomplete. */
+  /** The same with details. */
   findings: maybe(listSchema(UPGRADE_FINDING)),
 });
 export type UpgradeCheckResponse = InferMessage<typeof UPGRADE_CHECK_RESPONSE_SCHEMA>;

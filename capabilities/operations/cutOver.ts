@@ -175,12 +175,7 @@ async function executeEffect(effect: Exclude<Effect, "finish">, cutover: Cutover
     bypassers.length === 0
       ? getRecordedRisk(situation)
       : describeReadOnlyBypassers(bypassers).slice(0, MAX_STEP_MESSAGE_LENGTH);
-  // An agent of an earlier release does not pass the consent on to the link.
-  const isAgentOld = acceptSourceWrites === true && outside !== undefined && outside.bypassers === undefined;
-  return {
-    ...waitFor(addBlockingSession(describeWait(response, situation), situation), warning),
-    ...(isAgentOld && { needsCurrentAgents: true }),
-  };
+  return waitFor(addBlockingSession(describeWait(response, situation), situation), warning);
 }
 
 function describeWait(

@@ -37,8 +37,6 @@ export interface OperationDecision<Effect = unknown> {
   /** Ends the operation after the effect has been executed. */
   readonly finalOutcome?: OperationOutcome;
   readonly instancesToRestart?: readonly string[];
-  /** Agents from older releases have to be updated now. */
-  readonly needsCurrentAgents?: true;
   /** The operation needs a rolling restart. Its own `at` decides when, so no maintenance window applies. */
   readonly awaitsRollout?: boolean;
   /** A switchover is in progress, so no instance may be restarted. */

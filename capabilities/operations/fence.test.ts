@@ -78,19 +78,13 @@ test("no pod is restarted while an instance is being fenced", async () => {
   expect(harness.listDeleteCalls("Pod")).toEqual([]);
 });
 
-test.each([
-  {
-    name: "the primary",
-    instance: "shop-0",
-    others: { fences: true },
-    result: /is the primary\. Switch over/,
-  },
-  { name: "an instance with an older agent", instance: "shop-1", others: {}, result: /older release/ },
-])("does not fence $name, even with force", async ({ instance, others, result }) => {
-  serve(SAMPLE_VOTER_NAMES, { fences: undefined, ...others });
-  requestOperation("off", "fence", [instance], { force: true });
+test("does not fence the primary, even with force", async () => {
+  requestOperation("off", "fence", ["shop-0"], { force: true });
   await harness.reconcileTimes(2);
-  expect(harness.status("off")).toMatchObject({ phase: "Failed", result: expect.stringMatching(result) });
+  expect(harness.status("off")).toMatchObject({
+    phase: "Failed",
+    result: expect.stringMatching(/is the primary\. Switch over/),
+  });
   expect(fenced()).toEqual([]);
 });
 

@@ -129,11 +129,7 @@ function findRejection(situation: OperationSituation, name: string): OperationOu
     return buildRefusedOutcome(`${name} cannot be fenced because it is a witness and runs no mysqld.`);
   if (situation.members.leader?.name === name)
     return buildRefusedOutcome(`${name} cannot be fenced because it is the primary. Switch over first.`);
-  if (instance.member === undefined || instance.member.fences) return undefined;
-  const remedy = "Set spec.update.agent: now, and retry when the agent has been updated.";
-  return buildRefusedOutcome(
-    `The agent on ${name} is from an older release that does not support fencing. ${remedy}`,
-  );
+  return undefined;
 }
 
 function findBlocker(

@@ -1,6 +1,5 @@
 /** Upgrades from 8.0 to 8.4 through whole reconciliations, with instances whose data stay converted. */
 import { describe, expect, test } from "vitest";
-import { AgentTooOldError } from "../../lib/agentClient/client";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { CONTROLLER_PODS } from "../../api/kinds/names";
 import type { Pod } from "../../lib/kube/objects";
@@ -275,19 +274,4 @@ describe("a direct edit of spec.version", () => {
     await harness.advance(8);
     expect([harness.convertedInstances.size, harness.listDeleteCalls("Pod").length]).toEqual([3, 3]);
   });
-});
-
-test.each(["operation", "edit"])("an %s replaces one released agent to run the check", async (way) => {
-  const harness = await UpgradeHarness.create();
-  harness.dependencies = { ...harness.dependencies, bundle: { code: Buffer.from("agent"), sha256: "new" } };
-  harness.agents.checkUpgrade = async ({ host }) => {
-    if (host.startsWith("shop-2") && harness.agents.requests.length > 0) return [NATIVE];
-    throw new AgentTooOldError("it is of an older release");
-  };
-  if (way === "edit") harness.edit({ version: "8.4" });
-  else harness.upgrade();
-  await harness.advance(7);
-  expect(harness.agents.requests).toEqual(["renew shop-2 new"]);
-  expect(harness.status("up").result ?? harness.condition("Stalled").message).toContain("legacy@%");
-  expect(harness.convertedInstances.size).toBe(0);
 });

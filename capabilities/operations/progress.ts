@@ -37,7 +37,7 @@ function measureMemberWork(member: MemberStatus, leader: MemberStatus | undefine
   const { name, mysqld, clone, disk, executed, lagMs = 0, delayMs = 0 } = member;
   if (mysqld === "cloning") {
     if (clone?.copiedBytes !== undefined) return [[`${name}.clonedBytes`, clone.copiedBytes]];
-    // Older agents, and servers without the Performance Schema, do not report a clone's progress.
+    // Servers without the Performance Schema do not report a clone's progress.
     return disk ? [[`${name}.usedBytes`, disk.totalBytes - disk.freeBytes]] : [];
   }
   if (lagMs - delayMs < MIN_BACKLOG_LAG_MS || !executed || !leader?.executed) return [];

@@ -85,5 +85,5 @@ test("the check of a forced promotion needs no source and promotes nothing", asy
 
 test("the check fails if the agents cannot inspect accounts", async () => {
   harness.agents.inspection = undefined;
-  expect(await check()).toMatch(/^Failed.*spec.update.agent: now/s);
+  expect(await check()).toMatch(/^Failed.*the inspection timed out/s);
 });

@@ -11,7 +11,6 @@ import { MYSQLUSER_KIND, type MySQLUser } from "../../api/kinds/mysqluser";
 import { API_VERSION, resourceNames } from "../../api/kinds/names";
 import { getClusterNamespace } from "../../api/kinds/object";
 import type { AccountInventory } from "../../api/wire/accountsInspection";
-import { AgentTooOldError } from "../../lib/agentClient/client";
 import { getErrorMessage } from "../../utils/errorMessage";
 import { formatCount } from "../../utils/formatCount";
 import type { KubeObject } from "../../lib/kube/objects";
@@ -128,9 +127,7 @@ async function readInventory(
     const { inventory } = await context.agents.inspectAccounts(...agent, request);
     return inventory ?? "the primary did not list them";
   } catch (error) {
-    return error instanceof AgentTooOldError
-      ? "the agents are from an earlier release. Set spec.update.agent: now"
-      : getErrorMessage(error);
+    return getErrorMessage(error);
   }
 }
 

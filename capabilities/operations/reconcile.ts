@@ -78,7 +78,6 @@ export async function reconcileOperations(
   const reason = `requested by MySQLOperation ${active.metadata.name}`;
   const request = { reason, force: active.spec.force };
   return {
-    ...requestAgentUpdate(decision),
     operation: {
       rebuilding: due
         .filter((one) => one !== first || !finalOutcome)
@@ -131,9 +130,6 @@ function classifyOperation(
   const needsRollout = decision.awaitsRollout === true || decision.instancesToRestart !== undefined;
   return needsRollout && isRolloutHeldByRestore(context) ? "held" : "running";
 }
-
-const requestAgentUpdate = (decision: OperationDecision | undefined): Partial<ObservedClusterState> =>
-  decision?.needsCurrentAgents ? { needsCurrentAgents: true } : {};
 
 /** Selects the disruptions that other reconcilers have to wait for. */
 const selectDisruptions = ({

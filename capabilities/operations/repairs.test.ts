@@ -1,4 +1,4 @@
-/** Tests repairs of two unhealthy members that test/models/cluster/repairs does not reach: old agents and queues. */
+/** Tests repairs of two unhealthy members that test/models/cluster/repairs does not reach. */
 import { beforeEach, expect, test } from "vitest";
 import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
 
@@ -25,21 +25,15 @@ function rebuild(name: string, ...instances: string[]): void {
   harness.createOperation(name, { type: "rebuild", rebuild: { instances, acceptLoss: true } });
 }
 
-test("a stopped applier is recognised from the phase of a 0.5.0 agent, unlike a receiver's error", async () => {
-  const retry = "replication from shop-0 failed and is being retried:";
-  harness.agents.updateMember("shop-1", { ready: false, phase: `${retry} Error reconnecting to source` });
-  harness.agents.updateMember("shop-2", { ready: false, phase: `${retry} Coordinator stopped because` });
-  await harness.reconcile();
-  expect(getCommand()).toBe("kubectl porpoise rebuild shop-2 -n retail");
-});
-
-test("under a closed primary, an old agent is restarted and then asked to clone in place", async () => {
+test("under a closed primary, a diverged member is asked to clone in place", async () => {
   harness.agents.updateMember("shop-0", { ready: false });
   for (const name of REPLICAS)
-    harness.agents.updateMember(name, { ready: false, errant: "u:1", serverUuid: name });
-  await harness.reconcile();
-  expect(getCommand()).toBe("kubectl delete pod shop-1-0 -n retail");
-  harness.agents.updateMember("shop-1", { rebuildsInPlace: true });
+    harness.agents.updateMember(name, {
+      ready: false,
+      errant: "u:1",
+      serverUuid: name,
+      rebuildsInPlace: true,
+    });
   await harness.reconcile();
   expect(getCommand()).toBe("kubectl porpoise rebuild shop-1 -n retail --accept-loss");
   harness.agents.onRebuild = () => {

@@ -2,7 +2,6 @@ import { beforeEach, expect, test } from "vitest";
 import { buildInstanceHostname } from "../../api/kinds/names";
 import { EXTERNAL_SERVER_ID } from "../../api/wire/externalServer";
 import type { TransactionSkipReport, WriterRoleRequest } from "../../api/wire/site";
-import { AgentTooOldError } from "../../lib/agentClient/client";
 import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
 
 const gtid = "aaaaaaaa-0000-4000-8000-000000000001:7";
@@ -63,17 +62,6 @@ test.each<[TransactionSkipReport, string, string]>([
   await reconcileWith(report);
   expect(harness.status("act")).toMatchObject({ phase, result: expect.stringContaining(result) });
   expect(harness.events(phase).join()).toContain(result);
-});
-
-test("fails with a remedy when the agent is too old", async () => {
-  harness.agents.onSiteCommand = () => {
-    throw new AgentTooOldError("too old");
-  };
-  await harness.reconcile();
-  expect(harness.status("act")).toMatchObject({
-    phase: "Failed",
-    result: expect.stringContaining("spec.update.agent: now"),
-  });
 });
 
 test("a cancellation waits for a running replacement and starts none", async () => {

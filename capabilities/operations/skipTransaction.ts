@@ -4,7 +4,6 @@
  */
 import { replicatesFromExternalServer } from "../../api/kinds/externalSource";
 import type { TransactionSkipReport } from "../../api/wire/site";
-import { AgentTooOldError } from "../../lib/agentClient/client";
 import { getErrorMessage } from "../../utils/errorMessage";
 import { formatCount } from "../../utils/formatCount";
 import { createOwnPrimaryClient } from "../core/lookups/siteClients";
@@ -79,10 +78,6 @@ export const skipTransactionProcedure: OperationProcedure<object, "poll"> = {
         ? evaluateReport(response.skip, situation)
         : unanswered("this cluster to have a primary");
     } catch (error) {
-      if (error instanceof AgentTooOldError)
-        return refuse(
-          `${error.message}. Set spec.update.agent: now, and retry when the agent has been updated`,
-        );
       return unanswered(`the primary to accept the request: ${getErrorMessage(error)}`);
     }
   },

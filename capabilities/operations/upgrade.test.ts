@@ -103,12 +103,6 @@ test.each([
     phase: "Succeeded",
     expectedMessage: /^The upgrade check passed: shop uses no/,
   },
-  {
-    name: "an old agent",
-    upgradeFindings: undefined,
-    phase: "Failed",
-    expectedMessage: /update\.agent: now/,
-  },
 ])(
   "checkOnly leaves the spec unchanged and reports $name",
   async ({ upgradeFindings, phase, expectedMessage }) => {

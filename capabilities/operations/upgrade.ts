@@ -184,12 +184,7 @@ function evaluateCheck(situation: UpgradeSituation): OperationDecision<WriteVers
     steps: buildSteps("Failed", "Skipped"),
     finalOutcome: buildRefusedOutcome(result),
   });
-  if ("waitsFor" in check)
-    return check.needsCurrentAgents && checkOnly === true
-      ? refuse(
-          "The agents are from an older release that lacks some checks. Set spec.update.agent: now, and check again.",
-        )
-      : { steps: buildSteps("Running", "Pending"), ...check };
+  if ("waitsFor" in check) return { steps: buildSteps("Running", "Pending"), ...check };
   const { warnings = [] } = check;
   const options = checkOnly === true ? listRemovedOptions(cluster.spec, version) : [];
   const problems = [

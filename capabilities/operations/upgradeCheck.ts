@@ -1,5 +1,5 @@
 /** The check before a major upgrade, for the upgrade operation and for a direct edit of spec.version. */
-import { getAgentAddress, AgentTooOldError } from "../../lib/agentClient/client";
+import { getAgentAddress } from "../../lib/agentClient/client";
 import { getErrorMessage } from "../../utils/errorMessage";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { toBareOptionName } from "../../api/mysql/options";
@@ -37,7 +37,7 @@ export async function checkBeforeUpgrade(
     ? { problems: [], warnings: [REPLICA_CLUSTER_WARNING] }
     : await runSchemaCheck(context, request);
   if ("waitsFor" in schema) return schema;
-  const findings = await queryAgents(context, series);
+  const findings = await queryPrimary(context, series);
   if ("waitsFor" in findings) return findings;
   const suspected = findings.filter(({ isHeuristic }) => isHeuristic === true && !isReplica);
   const certain = findings.filter((finding) => !suspected.includes(finding));
@@ -57,7 +57,7 @@ export async function checkAfterUpgrade(
   context: ReconcileContext,
   series: string,
 ): Promise<UpgradeCheckState> {
-  const findings = await queryAgents(context, series);
+  const findings = await queryPrimary(context, series);
   if ("waitsFor" in findings) return findings;
   return {
     problems: describeFindings(
@@ -68,30 +68,20 @@ export async function checkAfterUpgrade(
   };
 }
 
-/**
- * Queries the primary, or a caught-up replica if the primary's agent is from a release that lacks some
- * checks.
- */
-async function queryAgents(
+async function queryPrimary(
   context: ReconcileContext,
   series: string,
 ): Promise<readonly UpgradeFinding[] | Extract<UpgradeCheckState, { waitsFor: string }>> {
   const { agents, cluster, members, observed } = context;
   const primary = members.all.find(({ name }) => name === members.leader?.name);
-  if (!primary || !observed.credentials) return NO_PRIMARY;
-  const replicas = members.all.filter(
-    (one) => one !== primary && one.kind === "voter" && members.findHealthProblem(one) === undefined,
-  );
-  for (const address of [primary, ...replicas].flatMap((one) => getAgentAddress(context, one) ?? [])) {
-    try {
-      const findings = await agents.checkUpgrade(address, observed.credentials, series);
-      return findings.filter(({ unlessOption }) => !isEnabled(cluster, unlessOption));
-    } catch (error) {
-      if (!(error instanceof AgentTooOldError))
-        return { waitsFor: `the upgrade check: ${getErrorMessage(error)}` };
-    }
+  const address = primary && getAgentAddress(context, primary);
+  if (!address || !observed.credentials) return NO_PRIMARY;
+  try {
+    const findings = await agents.checkUpgrade(address, observed.credentials, series);
+    return findings.filter(({ unlessOption }) => !isEnabled(cluster, unlessOption));
+  } catch (error) {
+    return { waitsFor: `the upgrade check: ${getErrorMessage(error)}` };
   }
-  return { waitsFor: "an updated agent to run the upgrade check", needsCurrentAgents: true };
 }
 
 const isEnabled = (
@@ -127,14 +117,10 @@ async function reconcileUpgradeCheck(context: ReconcileContext): Promise<Partial
     return {};
   }
   const check = await checkBeforeUpgrade(context, { spec: cluster.pendingUpgradeSpec });
-  if ("waitsFor" in check) return { upgradeCheck: check, needsCurrentAgents: check.needsCurrentAgents };
-  if (check.problems.length === 0) await record(series);
+  if ("problems" in check && check.problems.length === 0) await record(series);
   return { upgradeCheck: check };
 }
 
-/**
- * Runs after the members reconciler and before the rollout, which updates the agents if the check needs that.
- */
 export const upgradeCheckReconciler: Reconciler = {
   name: "upgradeCheck",
   permissions: SCHEMA_CHECK_PERMISSIONS,

@@ -10,8 +10,7 @@ beforeEach(async () => {
 });
 
 function updateReport(more: Partial<DataVerificationReport>): void {
-  if (harness.agents.verificationReport !== "old")
-    harness.agents.verificationReport = { ...harness.agents.verificationReport, ...more };
+  harness.agents.verificationReport = { ...harness.agents.verificationReport, ...more };
 }
 const DIFFERENT = { table: "app.orders", part: "id above 1000 up to 2000", what: "shop-2 has other values" };
 const SKIPPED = { table: "app.log", part: "the whole table", what: "has no primary key" };
@@ -47,13 +46,4 @@ test.each<[string, Partial<DataVerificationReport>, string]>([
   harness.createOperation("same", { type: "verify" });
   await harness.reconcile();
   expect(harness.status("same")).toMatchObject({ phase: "Failed", result });
-});
-
-test("verify is rejected with a remedy when the agent is from an older release", async () => {
-  harness.agents.verificationReport = "old";
-  harness.createOperation("same", { type: "verify" });
-  await harness.reconcile();
-  expect(harness.status("same").result).toBe(
-    "Cannot verify the data: the agent of shop-0 is of an older release. Set spec.update.agent: now, and retry when the agent has been updated.",
-  );
 });

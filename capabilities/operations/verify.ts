@@ -8,13 +8,11 @@ import type {
   DataVerificationReport,
   DataVerificationRequest,
 } from "../../api/wire/verification";
-import { AgentTooOldError } from "../../lib/agentClient/client";
 import { getErrorMessage } from "../../utils/errorMessage";
 import { replicatesFromExternalServer } from "../../api/kinds/externalSource";
 import { formatCount } from "../../utils/formatCount";
 import type { ReconcileContext } from "../core/reconciler/context";
 import {
-  buildRefusedOutcome,
   findReadinessWait,
   buildCancelledOutcome,
   buildFailedOutcome,
@@ -81,13 +79,7 @@ async function pollComparison(
     const workDone = { [`${leader.name}.compared`]: response.tablesDone + response.rows };
     return { ...evaluateVerifyReport(response, situation.operation.spec.verify?.databases), workDone };
   } catch (error) {
-    if (!(error instanceof AgentTooOldError))
-      return { steps: buildStep("Running"), waitsFor: `the primary to respond: ${getErrorMessage(error)}` };
-    const remedy = "Set spec.update.agent: now, and retry when the agent has been updated.";
-    return {
-      steps: buildStep("Failed"),
-      finalOutcome: buildRefusedOutcome(`Cannot verify the data: ${error.message}. ${remedy}`),
-    };
+    return { steps: buildStep("Running"), waitsFor: `the primary to respond: ${getErrorMessage(error)}` };
   }
 }
 

@@ -285,16 +285,14 @@ export class HttpAgentClient implements AgentClient {
     credentials: AgentTlsCredentials,
     series: string,
   ): Promise<readonly UpgradeFinding[]> {
-    const feature = "run the upgrade check";
     const { body } = await this.call(address, credentials, {
       method: "GET",
       path: `/v1/gone/${encodeURIComponent(series)}`,
       timeoutMs: ACTION_TIMEOUT_MS,
-      feature,
       defaultConflictReason: "the agent failed to run the upgrade check",
     });
     const { findings } = parseResponse(address, "upgrade check", () => parseUpgradeCheckResponse(body));
-    if (!findings) throw createTooOldError(address.host, feature);
+    if (!findings) throw new Error(`the agent on ${address.host} returned no findings`);
     return findings;
   }
 
@@ -324,7 +322,6 @@ export class HttpAgentClient implements AgentClient {
   ): Promise<void> {
     await this.call(address, credentials, {
       ...post(IN_PLACE_REBUILD_PATH, request),
-      feature: "rebuild in place",
       defaultConflictReason: "the agent rejected the request",
     });
   }
@@ -334,8 +331,7 @@ export class HttpAgentClient implements AgentClient {
     credentials: AgentTlsCredentials,
     message: DataVerificationRequest,
   ): Promise<DataVerificationReport | { readonly refusal: string }> {
-    const request = { ...post("/v1/verify", message), feature: "verify data" };
-    const { status, body } = await this.call(address, credentials, request);
+    const { status, body } = await this.call(address, credentials, post("/v1/verify", message));
     return parseResponse(address, "verification", () => parseVerificationResponse(status, body));
   }
 
@@ -346,7 +342,6 @@ export class HttpAgentClient implements AgentClient {
   ): Promise<WriterRoleResponse> {
     const { body } = await this.call(address, credentials, {
       ...postAction(getSiteRequestPath(message), message),
-      feature: message.do === "skip" ? "skip transactions" : "support replica clusters",
       defaultConflictReason: "the agent rejected the request",
     });
     return parseResponse(address, "site", () => parseSiteResponse(body));

@@ -83,28 +83,6 @@ test("a cluster whose members are all corrupt elects a primary and keeps it", ()
   }
 });
 
-test("agents of an earlier release replace a lost node with an intact member too", () => {
-  for (const seed of SEEDS) {
-    const { sim, leader, f1: corrupt, f2: intact } = simulateDefaultCluster({ seed });
-    leader.readsCorruptionReports = intact.readsCorruptionReports = false;
-    corrupt.setCorrupt(true);
-    stopWrites(sim);
-    loseNode(sim, leader);
-    expect(waitForSuccessor(sim, leader).name).toBe(intact.name);
-    healAndSettleSimulation(sim);
-  }
-});
-
-test("a corrupt member accepts the leadership that an agent of an earlier release transfers to it", () => {
-  const { sim, leader, f1: corrupt } = simulateDefaultCluster({});
-  leader.readsCorruptionReports = false;
-  corrupt.setCorrupt(true);
-  sim.run(500);
-  leader.post({ type: "transfer", to: corrupt.name, reason: "requested" });
-  expect(waitForSuccessor(sim, leader).name).toBe(corrupt.name);
-  healAndSettleSimulation(sim);
-});
-
 test.each([
   ["the intact primary rather than a corrupt replica", "f1"],
   ["the intact replica rather than a corrupt primary", "leader"],

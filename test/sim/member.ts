@@ -74,10 +74,6 @@ export class SimulatedMember {
   storedIntent: RaftIntentEvent | undefined;
   isTerminating = false;
   leaseUntil = -Infinity;
-  /** False for a supervisor of an earlier release, which kills mysqld when the lease expires. */
-  canSuspend = true;
-  /** False for an agent of an earlier release, which ignores what other members report about corruption. */
-  readsCorruptionReports = true;
   /** The agent that renewed the lease. The watchdog suspends mysqld only while that agent is alive. */
   private leaseHolder: SimulatedAgent | undefined;
   private isWatchdogArmed = false;
@@ -157,7 +153,6 @@ export class SimulatedMember {
       mysqld: mysqld.isUp ? "running" : "down",
       writable,
       unsafeData: this.mysqld.volume.mayHaveLostWrites,
-      canSuspend: this.canSuspend,
     });
     this.reportCorruption();
     if (this.storedIntent === undefined) this.postIntent();
@@ -317,7 +312,7 @@ export class SimulatedMember {
       Math.max(this.leaseUntil, this.watchdogArmedAt + 50, this.frozenUntil) + WATCHDOG_GRACE_MS;
     this.sim.clock.runAt(endsAt(), () => {
       if (!this.isWatchdogArmed || endsAt() > this.sim.clock.now) return;
-      if (!this.canSuspend || this.leaseHolder?.isAlive !== true) return this.killMysqld("watchdog");
+      if (this.leaseHolder?.isAlive !== true) return this.killMysqld("watchdog");
       this.suspendMysqld();
       const expiredAt = endsAt();
       this.sim.clock.runAfter(STALL_TOLERANCE_MS, () => {
@@ -379,11 +374,7 @@ export class SimulatedMember {
   // ------------------------------------------------------------ agent inputs and outputs
 
   receive(message: RaftMessage): void {
-    const isIgnored = !this.readsCorruptionReports && "isCorrupt" in message;
-    this.agent?.post({
-      type: "message",
-      message: isIgnored ? { ...message, isCorrupt: undefined } : message,
-    });
+    this.agent?.post({ type: "message", message });
   }
 
   setCorrupt(corrupt: boolean): void {

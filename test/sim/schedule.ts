@@ -67,9 +67,6 @@ export function runFaultSchedule(seed: number, options: Options = {}): FaultSche
   const sim = new ClusterSimulation({ ...options, seed, shape });
   const includesNewKinds = seed > LAST_BASIC_SEED;
   sim.checksLeasesEachStep = includesNewKinds;
-  // In every fourth schedule, some pods still run the supervisor of an earlier release.
-  for (const [index, member] of sim.members.entries())
-    member.canSuspend = seed % 4 !== 0 || (seed >> (2 + index)) % 2 === 0;
   const faults = options.faults ?? [
     ...generateSimulatedFaults(random, sim.memberNames.length, { spanMs: SPAN_MS, includesNewKinds }),
     ...(includesNewKinds ? drawSecondRound(new SeededRandom(seed ^ 0x2_5eed), sim.memberNames.length) : []),

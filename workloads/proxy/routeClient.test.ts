@@ -2,11 +2,9 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
-import type { MemberStatus } from "../../api/wire/memberStatus";
 import type { AgentRoute } from "../../api/wire/route";
-import { pollAgentRoute, deriveLegacyRoute } from "./routeClient";
+import { pollAgentRoute } from "./routeClient";
 
-const status = { name: "s-0", clusterId: "a", term: 3 } as MemberStatus;
 const replica = (instance: string, serves: boolean): AgentRoute => ({
   tag: "x",
   instance,
@@ -17,28 +15,6 @@ const replica = (instance: string, serves: boolean): AgentRoute => ({
   term: 3,
   leads: false,
   others: [],
-});
-const probes = { address: "10.0.0.9", isPrimary: true, servesReads: false };
-
-test("derives the readers from the other agents when the primary's agent has no /route", () => {
-  const lastRoutes = [replica("s-1", true), replica("s-2", false)];
-  expect(deriveLegacyRoute(status, { ...probes, lastRoutes })).toMatchObject({
-    instance: "s-0",
-    ip: "10.0.0.9",
-    term: 3,
-    leads: true,
-    readers: [{ instance: "s-1", ip: "10.0.0.1" }],
-  });
-});
-
-test("a legacy route sends reads to the primary when no replica is serving", () => {
-  expect(deriveLegacyRoute(status, { ...probes, lastRoutes: [] }).readers).toEqual([
-    { instance: "s-0", ip: "10.0.0.9" },
-  ]);
-});
-
-test("a replica's legacy route lists no readers", () => {
-  expect(deriveLegacyRoute(status, { ...probes, isPrimary: false, lastRoutes: [] }).readers).toBeUndefined();
 });
 
 /** Asks an agent that serves these bodies, by path. */
@@ -67,10 +43,6 @@ test.each([
   { others: ["db.example.com"] },
 ])("rejects a route with %j", async (fields) => {
   await expect(pollAgent({ "/route": { ...replica("s-1", true), ...fields } })).rejects.toThrow(/invalid/);
-});
-
-test("rejects an invalid instance name in the status of an agent without /route", async () => {
-  await expect(pollAgent({ "/status": { ...status, name: "s-0;help" } })).rejects.toThrow(/invalid/);
 });
 
 test.each([

@@ -33,7 +33,6 @@ import {
   buildFindOrphanedGrantsSql,
 } from "./foreignAccounts";
 import {
-  ANY_SCRYPT_DIGEST_QUERY,
   buildWriteAccountDigestSql,
   SHA256_DIGESTS_QUERY,
   buildAccountDigestsQuery,
@@ -119,10 +118,8 @@ export function startSystemAccountSync(
       return term === undefined || runs === 0 ? undefined : `${term} ${runs}`;
     },
     apply: () => upgradeDigestsToScrypt(server),
-    onError(error: unknown) {
-      if (!(error instanceof OutdatedAgentsError))
-        log("failed to upgrade the account digests", { error: getErrorMessage(error) });
-    },
+    onError: (error: unknown) =>
+      log("failed to upgrade the account digests", { error: getErrorMessage(error) }),
   };
   syncSecretToMysqld(digests, server.limits.secretPollMs);
   watchForShadowingAccounts(server, openTerm);
@@ -178,7 +175,6 @@ async function provision(server: MysqldServer, mayHaveStaleSecret: boolean): Pro
     accounts.push(...remote.accounts);
     failures.push(...remote.problems);
   });
-  const useScrypt = await canUseScrypt(server, session);
   for (const item of [...listSystemProcedures(secrets), ...accounts]) {
     const known = await compareAccountDigests(
       await session.query(buildAccountDigestsQuery(item), QUERY_TIMEOUT_MS),
@@ -189,7 +185,7 @@ async function provision(server: MysqldServer, mayHaveStaleSecret: boolean): Pro
         `${item.name}: this pod may have an older version of the Secret than the previous primary had`,
       );
     else if (known !== "made" || item.isInactive)
-      await attempt(item.name, () => provisionItem(server, session, { item, useScrypt }));
+      await attempt(item.name, () => provisionItem(server, session, item));
   }
   await attempt("root's definer privilege", () => grantDefinerPrivilege(server, session, secrets));
   if (failures.length > 0) throw new Error(failures.join("; "));
@@ -287,15 +283,11 @@ async function upgradeAccountOptions(
     );
 }
 
-async function provisionItem(
-  server: MysqldServer,
-  session: MysqlSession,
-  { item, useScrypt }: { readonly item: SystemItem; readonly useScrypt: boolean },
-): Promise<void> {
+async function provisionItem(server: MysqldServer, session: MysqlSession, item: SystemItem): Promise<void> {
   await assertReplicasCanAcknowledge(server, session);
   await restorePreviousPassword(server, item);
   const statements = await withoutKnownPassword(session, item);
-  for (const statement of [...statements, await buildWriteAccountDigestSql(item, { useScrypt })])
+  for (const statement of [...statements, await buildWriteAccountDigestSql(item)])
     await session.query(statement, QUERY_TIMEOUT_MS);
   const { kind = "account", name } = item;
   server.options.log(`provisioned the ${kind}`, { [kind]: name });
@@ -429,22 +421,10 @@ async function runIgnoringSqlErrors({ options }: MysqldServer, run: () => Promis
   }
 }
 
-// Account digests (accountDigests.ts)
-
-/** A 0.1.0 agent that became the leader would not recognise scrypt digests. */
-class OutdatedAgentsError extends Error {}
-
-async function canUseScrypt({ options }: MysqldServer, session: MysqlSession): Promise<boolean> {
-  if ((await session.query(ANY_SCRYPT_DIGEST_QUERY, QUERY_TIMEOUT_MS)).length > 0) return true;
-  return (await options.peersSupportScrypt?.()) ?? true;
-}
-
-/** @throws OutdatedAgentsError while older agents may be running, so that the caller retries. */
 async function upgradeDigestsToScrypt(server: MysqldServer): Promise<void> {
   const session = server.session("provision");
   const rows = await session.query(SHA256_DIGESTS_QUERY, QUERY_TIMEOUT_MS);
   if (rows.length === 0) return;
-  if (!(await canUseScrypt(server, session))) throw new OutdatedAgentsError();
   await session.query(await buildScryptUpgradeSql(rows), QUERY_TIMEOUT_MS);
   server.options.log("upgraded the account digests", { accounts: rows.map(({ name }) => name) });
 }

@@ -15,12 +15,9 @@ import type { TableShape } from "./shape";
 
 export interface ChecksumPeers {
   readonly names: readonly string[];
-  /** @throws if the member does not respond; ChecksumUnsupportedError */
+  /** @throws if the member does not respond */
   requestChecksum(instance: string, request: ChecksumRequest): Promise<ChecksumResponse>;
 }
-
-/** The member's agent is too old to compute checksums. */
-export class ChecksumUnsupportedError extends Error {}
 
 export type ChunkComparisonResult =
   | { readonly kind: "equal"; readonly rows: number }
@@ -140,11 +137,8 @@ async function compareWithPeers(
   return evaluateChunkChecksums(tableShape, localChecksum, answers);
 }
 
-/** A member that is briefly unavailable is queried again. @throws ChecksumUnsupportedError */
-function treatAsLate(error: unknown): ChecksumResponse {
-  if (error instanceof ChecksumUnsupportedError) throw error;
-  return { late: true };
-}
+/** A member that is briefly unavailable is queried again. */
+const treatAsLate = (): ChecksumResponse => ({ late: true });
 
 export function evaluateChunkChecksums(
   { digest }: Pick<TableShape, "digest">,

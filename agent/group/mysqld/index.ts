@@ -24,11 +24,7 @@ import {
   BEFORE_CONSISTENCY_SQL,
   EVENTUAL_CONSISTENCY_SQL,
 } from "../../mysqld/sql";
-import {
-  isStartupUnfinished,
-  reapplyStartupSettings,
-  resumeMysqldStartup,
-} from "../../mysqld/lifecycle/startupSteps";
+import { isStartupUnfinished, resumeMysqldStartup } from "../../mysqld/lifecycle/startupSteps";
 import { runUnloggedOnFencedServer } from "../../mysqld/connections/unlogged";
 import { pollOnSharedTimer } from "../../runtime/pollTimer";
 import { MysqldUsageSampler } from "../../member/usageSampler";
@@ -155,9 +151,7 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
     if (state.kind !== "serve") return false;
     await this.server.killPreviousAgentSessions();
     await openFenceSessions(this.server);
-    if (await isStartupUnfinished(this.server)) return false; // `start` completes it.
-    reapplyStartupSettings(this.server);
-    return true;
+    return !isStartupUnfinished(this.server); // Otherwise, `start` completes it.
   }
 
   async start({ mayStartEmpty }: { readonly mayStartEmpty: boolean }): ReturnType<GroupMysqldPort["start"]> {

@@ -31,7 +31,7 @@ export const DYNAMIC_OPTION_DEFAULTS: Readonly<Record<string, string>> = {
   binlog_expire_logs_auto_purge: "ON",
 };
 
-/** Omits those that the user's my.cnf overrides. A mysqld started by 0.1.0 is missing them. */
+/** Omits those that the user's my.cnf overrides. */
 export const selectDynamicOptionDefaults = (userConfig: string): Readonly<Record<string, string>> =>
   Object.fromEntries(
     Object.entries(DYNAMIC_OPTION_DEFAULTS).filter(
@@ -40,8 +40,8 @@ export const selectDynamicOptionDefaults = (userConfig: string): Readonly<Record
   );
 
 /**
- * Options for a replica's receiver and applier. The `follow` action also sets them at run time, because a
- * mysqld started by 0.1.0 may have other values (api/mysql/reservedOptions.ts).
+ * Options for a replica's receiver and applier. The `follow` action also sets them at run time, which undoes a
+ * SET GLOBAL.
  */
 export const APPLIER_OPTIONS: Readonly<Record<string, string>> = {
   replica_net_timeout: "4",

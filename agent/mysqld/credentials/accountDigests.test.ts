@@ -14,14 +14,10 @@ const sha256 = (salt: string, text: string) => createHash("sha256").update(salt)
 
 /** Returns the row that the statement would store, under the given name. */
 async function buildDigestRow(useScrypt: boolean, name = app.name): Promise<SqlRow> {
-  const values =
-    /SELECT 'app:app', '(\w+)', '([^']+)'$/.exec(await buildWriteAccountDigestSql(app, { useScrypt })) ?? [];
+  if (!useScrypt) return { name, salt: "salt", digest: sha256("salt", app.content) };
+  const values = /SELECT 'app:app', '(\w+)', '([^']+)'$/.exec(await buildWriteAccountDigestSql(app)) ?? [];
   return { name, salt: values[1], digest: values[2] };
 }
-
-/** Checks a row as 0.1.0 does. */
-const matchesInFirstRelease = ({ salt, digest }: SqlRow, content: string): boolean =>
-  sha256(String(salt), content) === digest;
 
 test.each([{ slow: true }, { slow: false }])(
   "distinguishes an account's current, previous and unknown content: %o",
@@ -41,9 +37,8 @@ test("a scrypt digest does not contain the password's SHA-256 hash", async () =>
   expect(digest).not.toContain(sha256(String(salt), app.content));
 });
 
-test("SHA-256 digests are readable by 0.1.0 and can be upgraded to scrypt without the password", async () => {
+test("SHA-256 digests can be upgraded to scrypt without the password", async () => {
   const former = await buildDigestRow(false);
-  expect(matchesInFirstRelease(former, app.content)).toBe(true);
   const [, digest] =
     /CASE digest WHEN '(?:\w{64})' THEN '(scrypt:[^']+)' END WHERE digest IN \('\w{64}'\)$/.exec(
       await buildScryptUpgradeSql([former]),

@@ -3,9 +3,7 @@
  * which a primary can tell whether the Secret has changed. A dump, or SELECT on all tables, exposes the
  * digests to password guessing. With scrypt, each guess costs more than one against the hash in mysql.user.
  *
- * Agents of 0.1.0 read only SHA-256, and would provision all accounts again on becoming primary. The digests
- * therefore stay SHA-256 until no member runs such an agent. Then scrypt is applied to the digests
- * themselves, which does not require the passwords.
+ * Older data may have SHA-256 digests. scrypt is applied to those digests, which does not require the passwords.
  */
 import { createHash, randomBytes, scrypt, timingSafeEqual } from "node:crypto";
 import { promisify } from "node:util";
@@ -55,14 +53,12 @@ async function matchesDigest(row: SqlRow, content: string): Promise<boolean> {
   return own.length === digest.length && timingSafeEqual(Buffer.from(own), Buffer.from(digest));
 }
 
-/** Set `useScrypt` to use scrypt, once every agent that can become primary reads it. */
-export async function buildWriteAccountDigestSql(
-  { name, content }: ProvisionedAccountOrProcedure,
-  { useScrypt }: { readonly useScrypt: boolean },
-): Promise<string> {
+export async function buildWriteAccountDigestSql({
+  name,
+  content,
+}: ProvisionedAccountOrProcedure): Promise<string> {
   const salt = randomBytes(16).toString("hex");
-  const fast = computeSha256Digest(salt, content);
-  const digest = useScrypt ? await computeScryptDigest(salt, fast) : fast;
+  const digest = await computeScryptDigest(salt, computeSha256Digest(salt, content));
   const values = quoteStringList([name, salt, digest]);
   const last = `SELECT ${quoteString(getPreviousDigestName(name))}, salt, digest FROM porpoise.account WHERE name = ${quoteString(name)}`;
   return `REPLACE INTO porpoise.account (name, salt, digest) ${last} UNION ALL SELECT ${values}`;
@@ -70,8 +66,6 @@ export async function buildWriteAccountDigestSql(
 
 /** Accounts with a SHA-256 digest. Procedures, whose names have no colon, have no secret. */
 export const SHA256_DIGESTS_QUERY = `SELECT name name, salt salt, digest digest FROM porpoise.account WHERE name LIKE '%:%' AND digest NOT LIKE '${SCRYPT_PREFIX}%'`;
-/** Returns a row if an earlier primary established that all agents read scrypt. */
-export const ANY_SCRYPT_DIGEST_QUERY = `SELECT 1 FROM porpoise.account WHERE digest LIKE '${SCRYPT_PREFIX}%' LIMIT 1`;
 
 /** Applies scrypt to these digests in one commit. `rows` must not be empty. */
 export async function buildScryptUpgradeSql(rows: readonly SqlRow[]): Promise<string> {

@@ -7,8 +7,6 @@ import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import { parseGtidSet } from "../../../api/mysql/gtid";
-import { isDatadirEncrypted } from "../../../lib/keyring/volume";
-import { createValueReconciler } from "../../runtime/valueReconciler";
 import { buildPolicyExemptionSql, buildNonExemptAccountsQuery } from "../credentials/accountPolicies";
 import { encryptExistingData, rotateMasterKey } from "../storage/encryptData";
 import { closeMysqldToClients } from "../clients/gate";
@@ -24,7 +22,6 @@ import { runUnloggedOnFencedServer } from "../connections/unlogged";
 import { getMyCnfOption } from "../config/userOption";
 
 const CLOSE_TIMEOUT_MS = 30_000;
-const MAX_RETRY_DELAY_MS = 60_000;
 
 /** mysqld started on its data, but a later step failed, and mysqld was killed. */
 export class StartupStepFailed extends Error {}
@@ -42,11 +39,7 @@ const COMMON_STEPS: readonly StartupStep[] = [
     run: async (server) => takeOverRestoredAccounts(server, await hasServedCluster(server)),
   },
   // Before encryption, which computes generated values again.
-  {
-    activity: "setting the time zone",
-    run: (server, config) =>
-      applyTimeZone(server, config, (statements) => runUnloggedOnFencedServer(server, statements)),
-  },
+  { activity: "setting the time zone", run: applyTimeZone },
   {
     activity: "encrypting the data",
     run: async (server) => server.keyring && encryptExistingData(server, await hasServedCluster(server)),
@@ -71,16 +64,9 @@ export function completeMysqldStartup(server: MysqldServer, userConfig: string):
 
 const ROTATION: StartupStep = { activity: "rotating the master key", run: rotateMasterKey };
 
-/**
- * Whether a previous agent left the startup of the running mysqld unfinished. Agents up to 0.3.0 write no
- * marker, so their unfinished work is recognised by its results. Reads files only, because a fence may be
- * waiting.
- */
-export async function isStartupUnfinished(server: MysqldServer): Promise<boolean> {
-  if (server.isStartupComplete) return false;
-  if (existsSync(pendingFile(server)) || hasAccountsFromBackup(server)) return true;
-  return server.keyring !== undefined && !(await isDatadirEncrypted(server.options.paths.datadir));
-}
+/** Whether a previous agent left the startup of the running mysqld unfinished. */
+export const isStartupUnfinished = (server: MysqldServer): boolean =>
+  !server.isStartupComplete && existsSync(pendingFile(server));
 
 /**
  * Closes a running mysqld to clients and completes its startup without restarting it.
@@ -102,29 +88,6 @@ export async function resumeMysqldStartup(
   const rotation = existsSync(pendingFile(server)) ? [ROTATION] : [];
   const steps = [{ activity: "closing mysqld to clients", run: close }, ...COMMON_STEPS, ...rotation];
   await runSteps(server, (await readStartupUserConfig(server.configFile)) ?? "", steps);
-}
-
-/**
- * Repeats, in the background, the steps that only set variables. An earlier release may have skipped them
- * without leaving evidence, and they are safe while mysqld serves clients.
- */
-export function reapplyStartupSettings(server: MysqldServer): void {
-  const apply = async (pid: number | undefined): Promise<void> => {
-    if (pid !== server.runningPid) return;
-    const started = (await readStartupUserConfig(server.configFile)) ?? "";
-    await applyMysqlSeriesOptions(server, `${started}\n${await server.userConfig()}`);
-    await applyTimeZone(server, started, () =>
-      Promise.reject(new Error("the primary has not loaded the time zone tables yet")),
-    );
-  };
-  createValueReconciler({
-    apply,
-    isEqual: Object.is,
-    minIntervalMs: 0,
-    retryMaxMs: MAX_RETRY_DELAY_MS,
-    onError: (error) =>
-      server.options.log("failed to apply the startup settings", { error: getErrorMessage(error) }),
-  }).setDesired(server.runningPid);
 }
 
 async function runSteps(
@@ -181,14 +144,12 @@ async function exemptOwnAccounts(server: MysqldServer): Promise<void> {
   if (bound.length > 0) await runUnloggedOnFencedServer(server, [buildPolicyExemptionSql(own, bound)]);
 }
 
-async function applyTimeZone(
-  server: MysqldServer,
-  userConfig: string,
-  loadTables: (statements: readonly string[]) => Promise<void>,
-): Promise<void> {
+async function applyTimeZone(server: MysqldServer, userConfig: string): Promise<void> {
   const zone = getMyCnfOption(userConfig, "default_time_zone");
   if (zone === undefined) return;
-  const refused = await setGlobalTimeZone(server.session("control"), zone, loadTables);
+  const refused = await setGlobalTimeZone(server.session("control"), zone, (statements) =>
+    runUnloggedOnFencedServer(server, statements),
+  );
   if (refused !== undefined)
     server.rejectedOptions = { ...server.rejectedOptions, default_time_zone: refused };
 }

@@ -144,8 +144,6 @@ export type RaftEvent =
       readonly mysqld: "running" | "down";
       readonly writable: boolean;
       readonly unsafeData: boolean;
-      /** The supervisor can suspend mysqld, which supervisors before 0.5.0 cannot. Defaults to false. */
-      readonly canSuspend?: boolean;
     }
   | { readonly type: "timer" }
   | { readonly type: "message"; readonly message: RaftMessage }

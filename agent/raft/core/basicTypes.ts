@@ -107,7 +107,7 @@ export interface DurableRaftState {
   readonly cloning: boolean;
   /**
    * `cloning` is set only because of a power loss, and mysqld has not been started with its old logs since, so
-   * the data may be recovered instead. Older agents drop this flag before they start mysqld.
+   * the data may be recovered instead.
    */
   readonly recoverable?: true;
   /**

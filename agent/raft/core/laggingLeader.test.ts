@@ -45,7 +45,7 @@ test.each([
   ["it has executed everything", { state: { executed: gtids(6) } }],
   ["it has armed", { role: { phase: "gathering" } }],
   ["it is the target of a switchover that has only just begun", { role: { cause: "transfer" } }],
-  ["the voter has not executed everything, or runs an older agent", { reply: { canOpen: undefined } }],
+  ["the voter has not executed everything", { reply: { canOpen: undefined } }],
   ["the voter has not stored the configuration", { reply: { configTerm: 6 } }],
   ["too few voters respond", { durable: { config: FIVE_VOTERS } }],
   [

@@ -160,7 +160,7 @@ describe("I7: the lease", () => {
     );
   });
 
-  test("is still extended after a released agent has echoed a higher round from an earlier term", () => {
+  test("is still extended after a voter has echoed a higher round from an earlier term", () => {
     const before = sampleLeaderState({ leaseUntil: SAMPLE_NOW_MS + 1 });
     const [after] = applyEvent(before, sampleHeartbeatReply(MEMBER_B, { round: role(before).round + 40 }));
     expect(after).toEqual(before);

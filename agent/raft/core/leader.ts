@@ -130,7 +130,7 @@ export function onHeartbeatReply(
   const { role, durable } = state;
   if (reply.term > durable.term) return onHigherTerm(state, reply, input);
   if (role.role !== "leader" || reply.term < durable.term) return withoutActions(state);
-  // Agents before 0.6.0 answer a late heartbeat from an earlier term with that term's round.
+  // A round that this leader has not sent must not extend its lease.
   if (reply.round > role.round) return withoutActions(state);
   // A later reply has already arrived.
   if (reply.round < (role.peers[reply.from]?.round ?? 0)) return withoutActions(state);

@@ -69,7 +69,7 @@ describe("a follower whose leader falls silent", () => {
     expect(step(early, receive(sampleVoteRequest({ from: MEMBER_C })), at(200))[0].durable.term).toBe(7);
   });
 
-  test("neither probes nor waits for a leader that cannot suspend mysqld", () => {
+  test("neither probes nor waits for a leader that would not suspend mysqld", () => {
     expect(receiveHeartbeat(false).deadlines.probe).toBeUndefined();
     expect(standsAt(receiveHeartbeat(false), 1_200)).toBe(true);
   });
@@ -92,10 +92,10 @@ test("I10: a member does not enter the term of a suspended leader, which may hav
 });
 
 describe("a leader whose lease expires", () => {
-  const createLeader = (canSuspend = true, role = {}) =>
+  const createLeader = (role = {}) =>
     sampleLeaderState(
       { leaseRenewedAt: SAMPLE_NOW_MS - 100, ...role },
-      { state: { canSuspend, deadlines: { lease: SAMPLE_NOW_MS + 400 } } },
+      { state: { deadlines: { lease: SAMPLE_NOW_MS + 400 } } },
     );
   const suspend = () => step(createLeader(), TIMER, at(400));
 
@@ -119,10 +119,8 @@ describe("a leader whose lease expires", () => {
     expect(step(after, sampleHeartbeatReply(MEMBER_B), at(2_901))[1]).toEqual([]);
   });
 
-  test.each([
-    ["its supervisor cannot suspend mysqld", createLeader(false)],
-    ["it is switching over", createLeader(true, { phase: "quiescing" })],
-  ])("steps down immediately if %s", (_, leader) => {
+  test("steps down immediately if it is switching over", () => {
+    const leader = createLeader({ phase: "quiescing" });
     expect(step(leader, TIMER, at(400))[0].role.role).toBe("follower");
   });
 

@@ -1,7 +1,7 @@
 /**
  * Recovers a replica's own data after a power loss (protocol.md, Power loss). The member is marked as needing
  * a clone throughout. Only a successful comparison with a leader's history removes that mark, so every other
- * outcome, including a return to an older agent, ends in a clone.
+ * outcome ends in a clone.
  */
 import { getElectedLeaderInfo, resumeClone } from "./cloning";
 import { NO_UNACKNOWLEDGED_TAIL } from "./startWithTail";

@@ -29,8 +29,7 @@ import type { RecoveryRejectionCode } from "../../../api/wire/recovery";
 
 /**
  * Explains why this member cannot be the survivor, or returns undefined if it can. `now` is monotonic time in
- * milliseconds. The 0.3.0 plugin matches the phrases "does not run (starting)", "does not run (rewinding)"
- * and "nothing is lost".
+ * milliseconds.
  */
 export function findQuorumRecoveryBlocker(
   state: RaftState,

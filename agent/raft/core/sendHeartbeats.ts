@@ -113,8 +113,8 @@ function buildHeartbeat(
     silent: role.ackRestriction?.members.length ? role.ackRestriction.members : undefined,
     held: now - (state.observedAt ?? -Infinity) < MAX_OBSERVATION_AGE_MS ? state.received : undefined,
     turn: role.pendingSwitchover,
-    canSuspend: canRideOutStall(state, role) || undefined,
-    isSuspended: (canRideOutStall(state, role) && role.leaseUntil <= now) || undefined,
+    canSuspend: canRideOutStall(role) || undefined,
+    isSuspended: (canRideOutStall(role) && role.leaseUntil <= now) || undefined,
     isYielding: state.hasYielded,
     isCorrupt: state.isCorrupt,
   };

@@ -352,7 +352,6 @@ function onStarted(
   const next: RaftState = {
     ...state,
     startedAt: input.now,
-    canSuspend: event.canSuspend,
     mysqld: running && writable ? "running" : "down",
     writable,
     acknowledging: running,

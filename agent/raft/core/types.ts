@@ -301,8 +301,6 @@ export interface RaftState {
   readonly received: GtidText;
   /** The last observed executed set, which is only a hint. */
   readonly executed: GtidText;
-  /** The supervisor can suspend mysqld, so an expired lease need not end this member's leadership. */
-  readonly canSuspend?: boolean;
   /** The monotonic time of the last poll of mysqld. */
   readonly observedAt?: number;
   readonly health: FollowerHealth;

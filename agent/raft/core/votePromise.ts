@@ -157,8 +157,7 @@ export function computeLeaseFromPromises(state: RaftState, { peers }: LeaderRole
 }
 
 /** Checks whether this leader would suspend mysqld, instead of stepping down, if its lease expired. */
-export const canRideOutStall = ({ canSuspend }: RaftState, { phase }: LeaderRole): boolean =>
-  canSuspend === true && (phase === "opening" || phase === "open");
+export const canRideOutStall = ({ phase }: LeaderRole): boolean => phase === "opening" || phase === "open";
 
 /**
  * Returns the time until which the leader has its lease or may still renew it. The attempts end at a fixed
@@ -166,9 +165,7 @@ export const canRideOutStall = ({ canSuspend }: RaftState, { phase }: LeaderRole
  */
 export function getResumeDeadline(state: RaftState, role: LeaderRole): number {
   const { leaseUntil, leaseRenewedAt = -Infinity } = role;
-  return canRideOutStall(state, role)
-    ? Math.max(leaseUntil, leaseRenewedAt + STALL_TOLERANCE_MS)
-    : leaseUntil;
+  return canRideOutStall(role) ? Math.max(leaseUntil, leaseRenewedAt + STALL_TOLERANCE_MS) : leaseUntil;
 }
 
 /**

@@ -10,7 +10,7 @@ import type { MysqldServer } from "../../mysqld/server";
 import type { MysqlSession } from "../../mysqld/connections/session";
 import type { MysqldSnapshot } from "../../mysqld/snapshot";
 import { START_APPLIER_SQL, STOP_APPLIER_SQL } from "../../mysqld/sql";
-import { isStartupUnfinished, reapplyStartupSettings } from "../../mysqld/lifecycle/startupSteps";
+import { isStartupUnfinished } from "../../mysqld/lifecycle/startupSteps";
 import { pollOnSharedTimer } from "../../runtime/pollTimer";
 import { containsGtidText } from "../core/logComparison";
 import type { RaftEvent, RaftTerm, MysqldAction } from "../core/types";
@@ -127,8 +127,7 @@ class SemiSyncMysqld extends ManagedMysqld implements RaftMysqld {
     if (running) this.observer.start();
     // `started` must be the first event the core sees.
     setImmediate(() => this.flush());
-    const { canSuspend } = state;
-    return { mysqld: running ? "running" : "down", writable, unsafeData: unsafeData && !running, canSuspend };
+    return { mysqld: running ? "running" : "down", writable, unsafeData: unsafeData && !running };
   }
 
   renewLease(untilMs: number): void {
@@ -316,10 +315,7 @@ async function fenceIfStartupUnfinished(
   server: MysqldServer,
   monitor: PrimaryHealthMonitor,
 ): Promise<boolean> {
-  if (!(await isStartupUnfinished(server))) {
-    reapplyStartupSettings(server);
-    return false;
-  }
+  if (!isStartupUnfinished(server)) return false;
   await server.withoutExitReports(
     () =>
       new Promise((resolve) => new MysqldActionRunner(server, monitor, resolve).start(0, { name: "fence" })),

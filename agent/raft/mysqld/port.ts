@@ -21,11 +21,10 @@ export interface MysqldActionPort extends MysqldProcessControl {
     readonly mysqld: "running" | "down";
     readonly writable: boolean;
     readonly unsafeData: boolean;
-    readonly canSuspend?: boolean;
   }>;
   /** Extends the watchdog's lease until `untilMs` on the agent's monotonic clock, and resumes mysqld. */
   renewLease(untilMs: number): void;
-  /** Suspends mysqld until the next `renewLease`. Call this only if `inspect` has reported `canSuspend`. */
+  /** Suspends mysqld until the next `renewLease`. */
   suspend(): void;
   /** Passes on the GTIDs that the term's leader reports. They affect only the snapshot. */
   setLeaderGtids(term: RaftTerm, gtids: GtidText): void;

@@ -97,7 +97,7 @@ describe("the drain before a switchover", () => {
   test.each([
     ["has no clients", { connections: 0 }],
     ["is the only reader", { readers: ["shop-1"] }],
-    ["runs an older agent", { isSupported: false }],
+    ["rejects the request", { isSupported: false }],
   ])("takes no time if the target %s", async (_, change) => {
     Object.assign(state, change);
     expect(await resultAfter(0, createDrain().run("shop-1"))).toBe(true);

@@ -18,8 +18,6 @@ export interface StoredEndpointSlice {
   /** The addresses that receive new connections. */
   readonly ips: readonly string[];
   readonly drainingIps?: readonly string[];
-  /** The addresses that an agent of an earlier release published without their node. */
-  readonly ipsWithoutNode?: readonly string[];
   /** The UIDs in the endpoints' pod references. A recreated pod has a new UID, but may keep its address. */
   readonly podUids?: readonly string[];
   readonly ownershipConflict?: string;
@@ -144,7 +142,6 @@ export function isSliceUpToDate(
     slice.term === term &&
     hasSameEndpointIps(slice.ips, endpoints) &&
     hasSameEndpointIps(slice.drainingIps ?? [], draining) &&
-    !endpoints.some(({ ip, node }) => node !== undefined && slice.ipsWithoutNode?.includes(ip)) &&
     !endpoints.some(({ podUid }) => podUid !== undefined && slice.podUids?.includes(podUid) === false)
   );
 }

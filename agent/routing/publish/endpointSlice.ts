@@ -118,7 +118,6 @@ export function parseEndpointSlice(object: unknown, cluster: string): StoredEndp
     version: metadata?.resourceVersion ?? "",
     ips: listIps(({ conditions }) => conditions?.ready !== false),
     drainingIps: listIps(({ conditions }) => conditions?.ready === false),
-    ipsWithoutNode: listIps(({ nodeName }) => nodeName === undefined),
     podUids: (endpoints ?? []).flatMap(({ targetRef }) => targetRef?.uid ?? []),
     ownershipConflict: describeOwnershipConflict(metadata ?? {}, cluster),
   };

@@ -301,7 +301,11 @@ describe("the publisher", () => {
     };
     follow(both());
     fixture.clockOffsetMs = 1_050; // The replicas have had time to repoint to the new leader.
-    const ips = () => api.slices.get("shop-replicas")?.endpoints.flatMap(({ addresses }) => addresses);
+    const ips = () =>
+      api.slices
+        .get("shop-replicas")
+        ?.endpoints.filter(({ conditions }) => conditions.ready)
+        .flatMap(({ addresses }) => addresses);
     follow(both());
     await vi.waitFor(() => expect(ips()).toEqual(["10.0.0.3", "10.0.0.4"]), WAIT_OPTIONS);
     api.requests.length = 0;
@@ -317,15 +321,6 @@ describe("the publisher", () => {
       );
     await vi.waitFor(() => expect(ips()).toEqual(["10.0.0.1"]), WAIT_OPTIONS);
     expect(api.requests.filter((line) => line.startsWith("PUT"))).toEqual(["PUT shop-replicas"]);
-  });
-
-  test("adds a member's node to its endpoints as soon as the member reports it", async () => {
-    const { report, listEndpoints } = startLeaderWithPool();
-    const listNodes = () => READ_SLICES.map((name) => listEndpoints(name).map(({ nodeName }) => nodeName));
-    report({}); // An agent of an earlier release reports no node.
-    await vi.waitFor(() => expect(listNodes()).toEqual([[undefined], [undefined]]), WAIT_OPTIONS);
-    report({ node: "node-b" });
-    await vi.waitFor(() => expect(listNodes()).toEqual([["node-b"], ["node-b"]]), WAIT_OPTIONS);
   });
 
   test("lists the UID of a replica's current pod for Istio, except while the replica drains", async () => {

@@ -149,7 +149,6 @@ test.each([
   { name: "no longer responds", responding: [], drains: false },
   { name: "has a new address", responding: [{ ...replica, ip: "10.0.0.7" }], drains: false },
   { name: "lost its address to a ready member", ready: [{ ...replica, instance: "shop-2" }], drains: false },
-  { name: "runs an earlier release", responding: [{ ...replica, node: undefined }], drains: false },
 ])(
   "a replica that $name is a draining endpoint: $drains",
   ({ previous = [replica], ready = [], responding = [replica], drains }) => {

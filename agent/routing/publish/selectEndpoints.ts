@@ -69,21 +69,16 @@ export function selectPoolEndpoints({
 /**
  * Returns the `previous` endpoints of a read Service that are no longer `ready`, but whose members still respond
  * from the same address. Cilium resets the connections of an endpoint that leaves its slice.
- *
- * A member that reports no node runs an earlier release, which takes every address in a slice for a ready one.
- * It leaves the slice, because it waits for that before it drains.
  */
 export function selectDrainingEndpoints(
   previous: readonly PublishedEndpoint[],
   ready: readonly PublishedEndpoint[],
-  responding: readonly Pick<PublishedEndpoint, "instance" | "ip" | "node">[],
+  responding: readonly Pick<PublishedEndpoint, "instance" | "ip">[],
 ): readonly PublishedEndpoint[] {
   return previous.filter(
     ({ instance, ip }) =>
       !ready.some((endpoint) => endpoint.ip === ip) &&
-      responding.some(
-        (member) => member.instance === instance && member.ip === ip && member.node !== undefined,
-      ),
+      responding.some((member) => member.instance === instance && member.ip === ip),
   );
 }
 

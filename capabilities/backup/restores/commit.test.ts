@@ -141,42 +141,7 @@ test("does not roll back a committed swap whose member may have accepted writes"
   expect(harness.getRestore("back").status?.swap?.failure).toBeUndefined();
 });
 
-test("stays closed if the surviving agents are too old to revoke a swap that is under way", async () => {
-  await harness.reconcile();
-  harness.agents.members.delete("shop-1");
-  harness.agents.updateAllMembers({ safetyLevel: 2, pendingClusterId: undefined });
-  deleteRestore();
-  harness.nowMs += 3_600_000;
-  await harness.reconcileTimes(2);
-  expect(harness.isClosed()).toBe(true);
-  expect(harness.describeRestore("back")).toContain("delete the pods of shop-0, shop-2");
-});
-
-test.each(["kept", "deleted"])(
-  "rolls back a %s restore whose data a 0.5.0 agent has swapped in and cannot start",
-  async (fate) => {
-    await swap();
-    harness.agents.updateAllMembers({ safetyLevel: 2, pendingClusterId: undefined });
-    harness.agents.updateMember("shop-1", { mysqld: "down" });
-    if (fate === "deleted") deleteRestore();
-    harness.nowMs += 600_000;
-    await harness.reconcileTimes(3);
-    expect([harness.listAgentRequests.at(-1), harness.isClosed()]).toEqual(["swap former of shop-1", true]);
-    const rollbackId = getSwapId();
-    harness.completeDataSwap("shop-1");
-    await harness.reconcileTimes(3);
-    expect([readAnnotation(ANNOTATION.clusterId), harness.isClosed()]).toEqual([rollbackId, false]);
-  },
-);
-
-test.each([
-  ["does not respond", () => harness.agents.members.delete("shop-1"), "shop-1 to respond"],
-  [
-    "has a 0.5.0 agent",
-    () => harness.agents.updateMember("shop-1", { safetyLevel: 2 }),
-    "a newer agent on shop-1",
-  ],
-])("a revert leaves the cluster open while the scaled-in restoring member %s", async (_, arrange, wait) => {
+test("a revert leaves the cluster open while the scaled-in restoring member does not respond", async () => {
   await swap();
   await harness.reconcileTimes(2);
   harness.openMembers("shop-1");
@@ -185,8 +150,8 @@ test.each([
   const configuration = { term: 10, version: 1, voters: ["shop-0.1"], witnesses: [], k: 0 };
   harness.agents.updateAllMembers({ clusterId: getSwapId(), term: 10, configuration });
   harness.openMembers("shop-0");
-  arrange();
+  harness.agents.members.delete("shop-1");
   harness.changeRestore("back", { conclude: "revert" });
   await harness.reconcileTimes(2);
-  expect(harness.describeRestore("back")).toContain(`AwaitingConclusion: Waiting for ${wait}`);
+  expect(harness.describeRestore("back")).toContain("AwaitingConclusion: Waiting for shop-1 to respond");
 });

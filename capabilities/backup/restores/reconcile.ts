@@ -49,7 +49,6 @@ import {
 import { findStoreVolumeNodes } from "./storeAffinity";
 import { describeOlderPodsWait } from "../../core/cluster/pods/olderPods";
 import { listRevokedClusterIds } from "../../core/cluster/lifecycle/identity";
-import { joinInstanceNames } from "../../core/reconciler/statusFacts";
 import { commitDataSwap, revokeDataSwap, revokeOrphanedDataSwap } from "./commit";
 import { describeRemainingData, inferLiveData } from "./outcome";
 import { describeRestoreOrigin } from "./origin";
@@ -68,9 +67,7 @@ import {
 import {
   decideStepBeforeDataSwap,
   decideStepDuringDataSwap,
-  describeAgentUpdateWait,
   getPendingClusterId,
-  listOutdatedAgents,
   selectDataToSwapIn,
   type DataSwapInput,
   type DataSwapStep,
@@ -171,8 +168,6 @@ async function startRestore(
   if ("waitsFor" in source) return recordRestoreWait(store, restore, source.waitsFor);
   if ("failure" in source) return finishRestore(store, restore, { phase: "Failed", message: source.failure });
   if (isDatabaseRestore(restore)) return startDatabaseRestore({ context, store }, restore);
-  const agentWait = describeAgentUpdateWait(context.members.electable);
-  if (agentWait !== undefined) return recordRestoreWait(store, restore, agentWait);
   const nodes = await findStoreVolumeNodes(context, source.resolvedStore);
   const chosen = chooseRestoreInstance(context.cluster.metadata.namespace, context.members, nodes);
   if ("waitsFor" in chosen) return recordRestoreWait(store, restore, chosen.waitsFor);
@@ -385,23 +380,11 @@ async function sendToAgent(
 
 /** Cleans up after a deleted restore, and abandons its swap unless that is committed. */
 async function cleanUpDeletedRestore(
-  { context, store, dependencies }: RestoreContext,
+  { context, store }: RestoreContext,
   restore: MySQLRestore,
 ): Promise<void> {
   if (isDatabaseRestore(restore)) return cleanUpDeletedDatabaseRestore({ context, store }, restore);
-  const { instance, swap } = restore.status ?? {};
   const pendingId = getPendingClusterId(restore, context.clusterId);
-  const outdated = listOutdatedAgents(context.members.electable);
-  const mayHaveSwapped = swap?.orderedTime !== undefined || swap?.failure !== undefined;
-  // An earlier release has ordered this swap, and its agents can neither undo nor revoke it.
-  if (pendingId !== undefined && mayHaveSwapped && outdated.length > 0)
-    return context.members.statuses.some(({ name }) => name === instance)
-      ? advanceRestore({ context, store, dependencies }, restore)
-      : recordRestoreWait(
-          store,
-          restore,
-          `${instance} to respond. To abandon the swap, delete the pods of ${joinInstanceNames(outdated)}, whose agents are too old to revoke it, and that of ${instance}`,
-        );
   if (pendingId !== undefined) await revokeDataSwap(context, pendingId);
   const live = inferLiveData(restore, context.clusterId);
   if (live === "previous" && isRestoreInProgress(restore)) {

@@ -3,11 +3,10 @@
  * which means that it has no primary: a member with the old data would accept writes that are about to be
  * lost. Pure.
  */
-import { agentAwaitsSwapCommit } from "../../../api/wire/earlierReleases";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import type { ObservedInstance } from "../../core/cluster/instance";
-import { isWritablePrimary, reportsPrimaryRole } from "../../core/cluster/members/leadership";
+import { reportsPrimaryRole } from "../../core/cluster/members/leadership";
 import type { ClusterMembers } from "../../core/cluster/members/members";
 import { type InactiveData, INACTIVE_DATA } from "../../../api/wire/restore";
 import { joinInstanceNames } from "../../core/reconciler/statusFacts";
@@ -70,19 +69,6 @@ export function getPendingClusterId(
   return phase === "Swapping" && !isCommitted ? swap.clusterId : undefined;
 }
 
-export const listOutdatedAgents = (instances: readonly ObservedInstance[]): readonly ObservedInstance[] =>
-  instances.filter(({ member }) => member !== undefined && !agentAwaitsSwapCommit(member));
-
-export function describeAgentUpdateWait(instances: readonly ObservedInstance[]): string | undefined {
-  const outdated = listOutdatedAgents(instances);
-  if (outdated.length === 0) return undefined;
-  return (
-    `a newer agent on ${joinInstanceNames(outdated)}, because an interrupted data swap can lose data with agents up to 0.5.0. ` +
-    "Set spec.update.agent: now on the cluster, which does not restart MySQL" +
-    (outdated.every(({ isInSpec }) => isInSpec) ? "" : ", and undo the scale-in")
-  );
-}
-
 /** Closes the cluster only when every electable member responds, so that the downtime lasts only seconds. */
 export function decideStepBeforeDataSwap(situation: DataSwapInput): DataSwapStep {
   const { restore, instances, members, blockingActivity, now } = situation;
@@ -102,8 +88,6 @@ export function decideStepBeforeDataSwap(situation: DataSwapInput): DataSwapStep
     return wait(
       `${joinInstanceNames(silent)} to respond, because every instance must acknowledge the data swap`,
     );
-  const agentWait = describeAgentUpdateWait(participants);
-  if (agentWait !== undefined) return wait(agentWait);
   if (selectDataToSwapIn(restore) === INACTIVE_DATA.previous) return { action: "close" };
   if (leader === undefined) return wait("a primary");
   return leader.name === instance ? { action: "close" } : { action: "transfer", from: leader.name };
@@ -143,11 +127,7 @@ function decideWhileClosing(
     mayHaveServed(restoringMember, clusterId)
   )
     return { action: "cancelRollback" };
-  const open = members.electable.filter(({ member }) =>
-    swap.failure !== undefined && member && !agentAwaitsSwapCommit(member)
-      ? !isOutdatedAgentClosed(member, clusterId)
-      : !hasAcknowledgedClosure(member, swap.clusterId),
-  );
+  const open = members.electable.filter(({ member }) => !hasAcknowledgedClosure(member, swap.clusterId));
   if (open.length === 0) return { action: "requestSwap" };
   const sinceMs = now.getTime() - Date.parse(swap.closedTime ?? "");
   const reason = `${joinInstanceNames(open)} did not stop serving within ${timeoutMs / 1_000} seconds`;
@@ -161,23 +141,13 @@ function decideWhileClosing(
 const hasAcknowledgedClosure = (member: MemberStatus | undefined, pendingId: string | undefined): boolean =>
   member?.closed === true && !reportsPrimaryRole(member) && member.pendingClusterId === pendingId;
 
-/**
- * A swap from before an operator upgrade may need a rollback, although its agents store no pending ID. A member with
- * another cluster ID cannot become the others' primary.
- */
-const isOutdatedAgentClosed = (member: MemberStatus, clusterId: string): boolean =>
-  !reportsPrimaryRole(member) && (member.closed === true || member.clusterId !== clusterId);
-
 /** The member has swapped its data. The others keep theirs until mysqld has shown that it can use the new data. */
 function decideCommit(situation: DataSwapInput, member: MemberStatus, clusterId: string): DataSwapStep {
-  // An agent up to 0.5.0 opens by itself, and its ID is then adopted like that of a recovery.
-  if (member.mysqld === "running" && !isWritablePrimary(member)) return { action: "commit", clusterId };
+  if (member.mysqld === "running") return { action: "commit", clusterId };
   const reason = describeOpenTimeout(situation, member, situation.restore.status?.swap?.orderedTime);
-  const canUndo = agentAwaitsSwapCommit(member);
-  if (reason !== undefined && !isWritablePrimary(member))
-    return { action: canUndo ? "abandon" : "rollBack", reason };
-  const awaited = `${member.name} to start serving: ${member.cause ?? member.phase}`;
-  return wait(canUndo ? `${awaited}. ${ABANDON_ADVICE}` : awaited);
+  return reason === undefined
+    ? wait(`${member.name} to start serving: ${member.cause ?? member.phase}. ${ABANDON_ADVICE}`)
+    : { action: "abandon", reason };
 }
 
 /** A primary commits under the cluster ID before it opens, and a rollback must discard no client's write. */

@@ -98,8 +98,6 @@ export interface ObservedClusterState {
     /** The cluster ID that the latest swap assigns. */
     readonly clusterId?: string;
   };
-  /** A major upgrade cannot be checked until an agent is replaced, whatever `update.agent` says. */
-  readonly needsCurrentAgents: true;
   /** The MySQLOperation whose turn it is. */
   readonly operation: {
     readonly name: string;
@@ -250,7 +248,7 @@ export interface ObservedClusterState {
 export type UpgradeCheckState =
   /** Complete sentences, with remedies. The check has passed if there are no problems. */
   | { readonly problems: readonly string[]; readonly warnings?: readonly string[] }
-  | { readonly waitsFor: string; readonly needsCurrentAgents?: true };
+  | { readonly waitsFor: string };
 
 export interface ObservedSourceCluster {
   /** The source as it is sent to the agents. */

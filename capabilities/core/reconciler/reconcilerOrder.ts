@@ -89,7 +89,7 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
   upgradeCheck: {
     after: ["members"],
     reads: ["credentials", "instances"],
-    writes: ["upgradeCheck", "needsCurrentAgents"],
+    writes: ["upgradeCheck"],
   },
   operations: {
     after: ["config", "certified", "filling", "upgradeCheck"],
@@ -104,7 +104,7 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
       "upgradeCheck",
       "templateHolds",
     ],
-    writes: ["operation", "instances", "needsCurrentAgents"],
+    writes: ["operation", "instances"],
   },
   replacement: {
     after: ["operations"],
@@ -142,16 +142,7 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
   },
   rollout: {
     after: ["backups", "retirement", "resources"],
-    reads: [
-      "backups",
-      "credentials",
-      "instances",
-      "inPlaceRestore",
-      "operation",
-      "needsCurrentAgents",
-      "scaleIn",
-      "templateHolds",
-    ],
+    reads: ["backups", "credentials", "instances", "inPlaceRestore", "operation", "scaleIn", "templateHolds"],
     writes: ["rollout"],
   },
   preference: {

@@ -288,7 +288,6 @@ function adviseRebuildOf(target: AssessedMember, facts: ClusterStatusContext): N
   const { name, state } = target;
   const { assessed } = facts.members;
   const { verdict } = decideRebuild(assessed, target);
-  if (verdict === "oldAgent") return adviseAgentUpdate(name, facts);
   if (verdict !== "wipe" && verdict !== "inPlace") return undefined;
   const loss = describeRebuildLoss(assessed, target);
   // Without --force, the rebuild of an undamaged member waits for all others to be ready.
@@ -339,16 +338,6 @@ export function formatMemberDeletion(
   if (usesEphemeralStorage(facts.cluster.spec)) return pod;
   const claims = `delete pvc ${listMemberClaims(member, facts).join(" ")}`;
   return `${formatCommand(facts, claims, "--wait=false", "--ignore-not-found")}; ${pod}`;
-}
-
-/** Agents are updated in place only under an open primary, but a new pod always has the current one. */
-function adviseAgentUpdate(name: string, facts: ClusterStatusContext): NextStep {
-  const { member, volumeDeleted, usesEmptyDir } = facts.members.all.find((one) => one.name === name) ?? {};
-  if (member?.mysqld !== "running" || volumeDeleted || usesEmptyDir) return undefined;
-  return {
-    message: `Restart ${name} to update its agent, which is too old for this repair. Its volume is kept.`,
-    command: formatCommand(facts, `delete pod ${resourceNames.pod(name)}`),
-  };
 }
 
 function adviseFailover(facts: ClusterStatusContext, conditions: readonly ClusterCondition[]): NextStep {
@@ -435,9 +424,6 @@ function adviseRecovery(facts: ClusterStatusContext): NextStep {
       kind === "voter" && member && canSurvive(isGroup ? dropUnappliedTransactions(member) : member),
   );
   if (!survivor) return adviseRestore(facts);
-  // Agents up to 0.5.0 refuse whenever a majority responds.
-  const isOld = !isGroup && !survivor.member?.rebuildsInPlace;
-  if (isOld && members.quorum.alive >= members.quorum.needed) return adviseAgentUpdate(survivor.name, facts);
   const absent = voters.filter(({ state }) => state === "Unreachable" || state === "StartFailed");
   const advice =
     absent.length === 0

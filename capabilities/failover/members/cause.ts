@@ -26,13 +26,6 @@ export function describeMemberErrors(
 export const isAwaitingClone = ({ mysqld, cause }: MemberStatus): boolean =>
   cause !== undefined && (mysqld === "cloning" || cause.startsWith("failed to clone from "));
 
-/**
- * A keyring error includes its own remedy, and other conditions have those for an OOM kill and a full volume.
- * Agents up to 0.3.0 send no `causeReason`, so their text is matched.
- */
-function includesRemedy({ cause = "", causeReason, disk }: MemberStatus): boolean {
-  if (hasFullVolume({ disk })) return true;
-  return causeReason === undefined
-    ? /\bof Secret |^Secret /.test(cause)
-    : causeReason === "KeyringUnavailable" || causeReason === "OutOfMemory";
-}
+/** A keyring error includes its own remedy, and other conditions have those for an OOM kill and a full volume. */
+const includesRemedy = ({ causeReason, disk }: MemberStatus): boolean =>
+  hasFullVolume({ disk }) || causeReason === "KeyringUnavailable" || causeReason === "OutOfMemory";

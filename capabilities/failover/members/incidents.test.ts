@@ -219,15 +219,6 @@ describe("the reported write outage", () => {
     expect(status().lastFailover).toMatchObject({ outage: "3000ms", outageIsMinimum: true });
   });
 
-  test("is a minimum if an older agent needed several elections", async () => {
-    await harness.createReadyCluster();
-    const lastFailover = { ...silence, fromTerm: undefined, at: time(), to: "shop-1", phasesMs: {} };
-    harness.simulateHealthyMembers(SUCCESSORS, { term: 4, lastFailover });
-    harness.agents.updateMember("shop-0", { lastWritable: { term: 1, at: time(-3_000) } });
-    await harness.reconcile();
-    expect(status().lastFailover?.outageIsMinimum).toBe(true);
-  });
-
   test("of a switchover covers all its elections, and is remembered after a later failover", async () => {
     await harness.createReadyCluster();
     await elect(SUCCESSORS, { ...silence, reason: "transfer" });

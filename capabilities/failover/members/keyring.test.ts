@@ -46,11 +46,3 @@ test.each([
   const message = describeMemberErrors([{ name: "shop-0", ...status } as unknown as MemberStatus], "retail");
   expect(message?.includes("spec.config")).toBe(hasAdvice);
 });
-
-test("recognises the keyring error of a 0.3.0 agent by its text, and adds no advice about options", () => {
-  const cause =
-    "Secret vault is missing, or has no key. Put that key back, or beside the new one as key.former";
-  expect(describeMemberErrors([{ name: "shop-0", cause } as unknown as MemberStatus], "retail")).toBe(
-    `shop-0: ${cause}`,
-  );
-});

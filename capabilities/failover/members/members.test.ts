@@ -24,14 +24,10 @@ describe("scale out", () => {
       since: "2026-11-21T12:00:00Z",
       waitsFor: "shop-3 to hold all that was committed",
     };
-    // Agents up to 0.3.0 send a complete clause.
-    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES, {
-      safetyLevel: undefined,
-      waitsFor: "shop-3, shop-4 must follow first",
-    });
+    harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { waitsFor: "a replica" });
     await harness.reconcile();
     expect(harness.condition("Reconciling").message).toBe(
-      "Adding shop-3: shop-3, shop-4 must follow first. Adding shop-4: shop-3, shop-4 must follow first.",
+      "Adding shop-3: waiting for a replica. Adding shop-4: waiting for a replica.",
     );
     harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { membership });
     await harness.reconcile();

@@ -38,7 +38,7 @@ function findLastExit({ pod, member }: ObservedInstance): LastExit {
   const reported = member?.lastEnd;
   if (pod?.oomKill === undefined) return reported;
   const { at, restartedAt } = pod.oomKill;
-  // Older supervisors record no exits. Any other has been asked by the time that its member is ready.
+  // The supervisor has been asked by the time that its member is ready.
   if (reported === undefined || Date.parse(reported.at) < Date.parse(at))
     return member?.ready === true ? { at, errors: [], ...OUT_OF_MEMORY_EXIT } : reported;
   const isLaterExit =

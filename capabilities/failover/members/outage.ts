@@ -1,10 +1,6 @@
 /** Determines why and for how long the cluster had no writable primary (ADR 0052). */
 import type { FailoverRecord } from "../../../api/wire/memberStatus";
-import {
-  findPreviousPrimaryClosing,
-  getElectionDurationMs,
-  mayOmitEarlierElections,
-} from "../../core/cluster/members/leadership";
+import { findPreviousPrimaryClosing, getElectionDurationMs } from "../../core/cluster/members/leadership";
 import type { ClusterMembers } from "../../core/cluster/members/members";
 import type { ClusterStatus, ClusterStatusContext } from "../../core/reconciler/statusFacts";
 
@@ -47,7 +43,7 @@ function measureNewOutage(record: FailoverRecord, { cluster, members }: ClusterS
   const observedMs = (since && Date.parse(record.at) - Date.parse(since)) || 0;
   const measuredMs = reason === "transfer" ? measureSwitchoverMs(record, members) : record.outageMs;
   const reportedMs = Math.max(measuredMs ?? 0, getElectionDurationMs(record));
-  const isComplete = measuredMs !== undefined && !mayHaveBegunEarlier(record, members);
+  const isComplete = measuredMs !== undefined && !mayHaveBegunEarlier(record);
   if (isComplete && observedMs <= reportedMs + CLOCK_TOLERANCE_MS)
     return { reason, outage: formatOutage(reportedMs) };
   return { reason, outage: formatOutage(Math.max(reportedMs, observedMs)), outageIsMinimum: true };
@@ -64,14 +60,8 @@ function measureSwitchoverMs(record: FailoverRecord, { statuses }: ClusterMember
 }
 
 /** A primary whose mysqld or disk hangs keeps sending heartbeats for some time after its last commit. */
-function mayHaveBegunEarlier(record: FailoverRecord, { statuses }: ClusterMembers): boolean {
-  if (record.reason === "transfer") return false;
-  return (
-    record.reason === "stalled" ||
-    record.outageIsMinimum === true ||
-    mayOmitEarlierElections(record, statuses)
-  );
-}
+const mayHaveBegunEarlier = ({ reason, outageIsMinimum }: FailoverRecord): boolean =>
+  reason === "stalled" || (reason !== "transfer" && outageIsMinimum === true);
 
 /**
  * Only the previous primary may know that it crashed or stalled, or that it sent heartbeats without a lease.

@@ -7,7 +7,7 @@ import {
   type ConditionFinding,
 } from "../../core/reconciler/statusFacts";
 
-/** The condition is present only while it is False, because older agents cannot vouch for the opposite. */
+/** The condition is present only while it is False. */
 export function buildRootBlockerConditions({
   cluster: { metadata },
   members,

@@ -28,7 +28,7 @@ test.each([
     [undefined, PARTIAL],
     /shop-1 stores shop\/a and 39 more .*table is full/,
   ],
-  ["Unknown", "an agent is of an earlier release", [COMPLETE, { keyring: {} }], /shop-1 .*update.agent: now/],
+  ["Unknown", "an agent has not checked yet", [COMPLETE, { keyring: {} }], /of shop-1 have not/],
   ["Unknown", "an instance does not answer", [undefined, COMPLETE], /of shop-0 have not/],
 ])("Encrypted is %s when %s", (status, _, statuses, message) => {
   expect(findings(statuses)).toMatchObject([

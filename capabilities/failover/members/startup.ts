@@ -49,10 +49,7 @@ function buildEncryptedCondition({ members, cluster }: ClusterStatusContext): Co
   const before = findClusterCondition(cluster.status, "Encrypted");
   if (before?.reason === "PlainTablespaces")
     return falseCondition("Encrypted", "PlainTablespaces", before.message ?? "");
-  const hint = silent.some(({ member }) => member !== undefined)
-    ? " Agents older than 0.4.0 do not check them: set spec.update.agent: now to replace those."
-    : "";
-  const message = `The tablespaces of ${joinInstanceNames(silent) || "the instances"} have not been checked yet.${hint}`;
+  const message = `The tablespaces of ${joinInstanceNames(silent) || "the instances"} have not been checked yet.`;
   return { type: "Encrypted", status: "Unknown", reason: HEALTHY_REASON, message };
 }
 

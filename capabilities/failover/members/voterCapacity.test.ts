@@ -67,7 +67,7 @@ describe("FaultTolerant", () => {
     ["is starting mysqld", { reports: { "shop-2": { mysqld: "starting" } } }],
     ["is discarding unacknowledged transactions", { reports: { "shop-2": { mysqld: "rewinding" } } }],
     ["is being cloned", { reports: { "shop-2": { mysqld: "cloning" } } }],
-    ["has errant transactions", { reports: { "shop-2": { errant: "u:1" } } }],
+    ["has errant transactions", { reports: { "shop-2": { errant: "u:1", rebuildsInPlace: true } } }],
     ["cannot vote at the moment", { peers: { "shop-2": { canVote: false } } }],
     ["is not replicating from the primary", switchedOver(6_000)],
   ])("is False if a voter responds but %s", (problem, scenario) => {

@@ -13,7 +13,7 @@ const MESSAGE_BY_STATE: Readonly<
   [ZONE_DURABILITY.starting]: (members) =>
     members === ""
       ? "Commits will be replicated to a second zone shortly."
-      : `Commits may be stored in only one zone until replication is reconfigured on ${members}. Agents from older releases do not support spec.failover.zones: set spec.update.agent: now to update them.`,
+      : `Commits may be stored in only one zone until replication is reconfigured on ${members}.`,
   [ZONE_DURABILITY.waiting]: (members, primaryZone) =>
     `Writes are blocked until replication resumes on ${members}, because spec.failover.zones is required and no other instance is outside ${primaryZone}. Set it to preferred to allow writes.`,
   [ZONE_DURABILITY.suspended]: (members, primaryZone) =>

@@ -82,15 +82,7 @@ async function applyGateway(context: ReconcileContext): Promise<Partial<Observed
   };
 }
 
-async function findProblem({
-  cluster,
-  kube,
-  name,
-  namespace,
-}: ReconcileContext): Promise<string | undefined> {
-  const { term = 0, linkAccount } = cluster.status ?? {};
-  if (term > 0 && linkAccount === undefined)
-    return "spec.services.binlog rejects all logins, because the agents are older than 0.4.0. Set spec.update.agent: now.";
+async function findProblem({ kube, name, namespace }: ReconcileContext): Promise<string | undefined> {
   const labels = buildBinlogGatewaySelector(name);
   const pods = await kube.list<Pod>({ apiVersion: "v1", kind: "Pod", namespace, labels });
   const [problem] = pods.flatMap((pod) => findPodProblem(pod) ?? []);

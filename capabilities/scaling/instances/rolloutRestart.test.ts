@@ -57,15 +57,3 @@ test("restarts a single instance on every request, regardless of update.strategy
   await next();
   expect(listDeletedPods()).toEqual(["shop-1-0", "shop-1-0"]);
 });
-
-test("ignores a restart request that an earlier release ignored", async () => {
-  for (const set of harness.kube.all("StatefulSet"))
-    harness.kube.put({ ...set, metadata: { ...set.metadata, annotations: {} } });
-  await restart("2026-01-01T00:00:00Z", ...SAMPLE_VOTER_NAMES);
-  harness.nowMs += 60_000;
-  for (let runs = 0; runs < 3; runs++) await next();
-  expect(listDeletedPods()).toEqual([]);
-  await restart("2026-11-21T12:00:00Z", "shop-2");
-  await next();
-  expect(listDeletedPods()).toEqual(["shop-2-0"]);
-});

@@ -9,9 +9,6 @@ import { usesEphemeralStorage } from "../../../api/kinds/ephemeralStorage";
 import { buildDataClaimTemplate, isClaimTemplateOutdated } from "../../core/cluster/volumes/dataClaim";
 import { buildClusterOwnerReference, type StatefulSet } from "../../../lib/kube/objects";
 import { shouldOrphanData } from "../../core/cluster/lifecycle/deletionProtection";
-import { hasSeenDiskChange } from "../../core/cluster/pods/podResize";
-import { buildMysqlResources } from "../../core/cluster/pods/resources";
-import { getIgnoredRestartTime } from "./rolloutRestart";
 import { buildInstanceSelector, buildMemberLabels, buildMemberPodTemplate, type MemberPodInput } from "./pod";
 
 /**
@@ -54,13 +51,7 @@ export function buildStatefulSet(input: MemberPodInput, existing?: StatefulSet):
       name,
       namespace: cluster.metadata.namespace,
       labels: buildMemberLabels(clusterName, member),
-      annotations: {
-        [ANNOTATION.restartedAt]: getIgnoredRestartTime(existing),
-        ...pickPreservedAnnotations(existing),
-        ...(hasSeenDiskChange(existing, buildMysqlResources(cluster)) && {
-          [ANNOTATION.ephemeralStorageChanged]: "true",
-        }),
-      },
+      annotations: pickPreservedAnnotations(existing),
       ownerReferences: [buildClusterOwnerReference(cluster)],
     },
     spec: {

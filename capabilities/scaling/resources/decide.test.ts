@@ -62,12 +62,9 @@ test.each<Case>([
     step: { do: "wait", waitsFor: "shop-0 to respond" },
   },
   {
-    name: "gives up when the agent does not report memory usage",
+    name: "waits until the agent reports memory usage",
     pendingResize: { ...less, record: justStarted },
-    step: {
-      do: "giveUp",
-      reason: "the agent is from an older release and does not report mysqld's memory usage",
-    },
+    step: { do: "wait", waitsFor: "mysqld on shop-0 to start" },
   },
   {
     name: "lowers a memory request without waiting when there is no limit",

@@ -36,11 +36,6 @@ export function decidePodResizeStep(
   if (pendingResize.isRequested) return decideAfterRequest(pendingResize, sinceMs);
   const blocker = isMemoryReduced(pendingResize) ? findShrinkBlocker(name, member, pendingResize) : undefined;
   if (blocker === undefined) return { do: "requestResize" };
-  if (blocker === USAGE_NOT_REPORTED)
-    return {
-      do: "giveUp",
-      reason: "the agent is from an older release and does not report mysqld's memory usage",
-    };
   return sinceMs > BUFFER_POOL_SHRINK_TIMEOUT_MS
     ? { do: "giveUp", reason: `timed out after 15 minutes waiting for ${blocker}` }
     : wait(blocker);
@@ -58,8 +53,6 @@ function decideAfterRequest({ condition }: PendingPodResize, sinceMs: number): P
 const isMemoryReduced = ({ actual, desired }: PendingPodResize): boolean =>
   (getContainerMemoryBytes(desired) ?? 0) < (getContainerMemoryBytes(actual) ?? 0);
 
-const USAGE_NOT_REPORTED = "never";
-
 /**
  * Returns what to wait for before the container's memory can be reduced, or undefined if that is safe now.
  */
@@ -74,8 +67,7 @@ function findShrinkBlocker(
   // Exceeding a request does not get a process killed. Only a limit does.
   if (limit === undefined) return undefined;
   const { mysqldBytes, rssBytes } = member;
-  if (mysqldBytes === undefined)
-    return member.mysqld === "running" ? USAGE_NOT_REPORTED : `mysqld on ${name} to start`;
+  if (mysqldBytes === undefined) return `mysqld on ${name} to start`;
   const used = mysqldBytes + (rssBytes?.agent ?? 0) + (rssBytes?.supervisor ?? 0);
   return used <= MAX_MEMORY_USAGE_RATIO * (getContainerMemoryBytes(desired) ?? 0)
     ? undefined

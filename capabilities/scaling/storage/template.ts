@@ -8,7 +8,6 @@ import { resourceNames } from "../../../api/kinds/names";
 import { isStopRequested, resolveClusterForMember, type DefaultedCluster } from "../../core/cluster/cluster";
 import { isClaimTemplateOutdated } from "../../core/cluster/volumes/dataClaim";
 import type { ObservedInstance } from "../../core/cluster/instance";
-import { hasIgnoredDiskChange } from "../../core/cluster/pods/podResize";
 import { releaseVolumeOwnership } from "../../core/cluster/volumes/retention";
 import { describeDisruptionWait } from "../../core/reconciler/disruption";
 import type { ReconcileContext } from "../../core/reconciler/context";
@@ -68,20 +67,13 @@ async function renewTemplate(
   return true;
 }
 
-/**
- * Without the StatefulSet's records, a pod that was resized in place would look outdated and be restarted, and a
- * change of its ephemeral storage would go unnoticed.
- */
+/** Without the StatefulSet's record, a pod that was resized in place would look outdated and be restarted. */
 async function copyResizeRecordToPod(kube: KubeClient, set: StatefulSet): Promise<void> {
   const { name, namespace } = set.metadata;
-  const pod = await kube.get<Pod>({ ...POD_TYPE, namespace, name: resourceNames.pod(name) });
-  if (!pod) return;
   const record = set.metadata.annotations?.[ANNOTATION.resize];
-  const annotations = {
-    ...(record !== undefined && { [ANNOTATION.resize]: record }),
-    ...(!hasIgnoredDiskChange(set, pod) && { [ANNOTATION.ephemeralStorageChanged]: "true" }),
-  };
-  await kube.patch(toObjectRef(pod), { metadata: { annotations } });
+  if (record === undefined) return;
+  const pod = await kube.get<Pod>({ ...POD_TYPE, namespace, name: resourceNames.pod(name) });
+  if (pod) await kube.patch(toObjectRef(pod), { metadata: { annotations: { [ANNOTATION.resize]: record } } });
 }
 
 const isMarkedForMove = ({ metadata }: KubeObject): boolean =>

@@ -1,12 +1,8 @@
 /** Computes the ConfigApplied condition. Pure. */
-import { GROUP_TRANSACTION_SIZE_LIMIT } from "../../../api/mysql/options";
-import { agentResetsRemovedOptions, agentSetsGroupOptions } from "../../../api/wire/earlierReleases";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { HEALTHY_REASON } from "../../../api/kinds/conditions";
-import { isDynamicOption } from "../../../api/plan/effectiveOptions";
 import { resourceNames } from "../../../api/kinds/names";
 import { isIgnoredLegacyOption, describeReservedOption } from "../../../api/mysql/reservedOptions";
-import type { ObservedInstance } from "../../core/cluster/instance";
 import { getIntentEpoch, hasOutdatedIntent } from "../../core/cluster/intent";
 import type { RolloutProgress } from "../../core/reconciler/observed";
 import {
@@ -64,8 +60,6 @@ function describeUnappliedSettings({
 }: ClusterStatusContext): string {
   const each = [
     describeRejectedOptions(members.statuses),
-    describeOptionsNotReset(observed.instances ?? []),
-    describeSkippedGroupOption(observed.instances ?? []),
     describeIgnoredOptions(Object.keys(spec.config ?? {})),
     ...(optionFileReport?.ignoredLines ?? []),
     describeReservedNames(members.writer?.reservedNames ?? [], metadata.name),
@@ -113,27 +107,4 @@ function describeRejectedOptions(members: readonly MemberStatus[]): string | und
   if (instancesByError.size === 0) return undefined;
   const each = [...instancesByError].map(([what, names]) => `${names.join(", ")}: ${what}`).join("; ");
   return `mysqld rejected an option on ${each}. Set a different value.`.slice(0, 4_000);
-}
-
-function describeOptionsNotReset(instances: readonly ObservedInstance[]): string | undefined {
-  const found = instances.flatMap(({ name, member, pod, target }) => {
-    const response = member?.options;
-    if (response === undefined || agentResetsRemovedOptions(response) || !target?.options) return [];
-    const wanted = target.options;
-    const removed = Object.keys(pod?.startupOptions ?? {}).filter((option) => wanted[option] === undefined);
-    const options = removed.filter((option) => isDynamicOption(option) && !isIgnoredLegacyOption(option));
-    return options.length === 0 ? [] : [`${options.join(", ")} on ${name}`];
-  });
-  if (found.length === 0) return undefined;
-  return `Removed options are still in effect because agents from an older release cannot reset them: ${found.join("; ")}. Set spec.update.agent: now, or restart the instances.`;
-}
-
-function describeSkippedGroupOption(instances: readonly ObservedInstance[]): string | undefined {
-  const option = GROUP_TRANSACTION_SIZE_LIMIT;
-  const skipping = instances.filter(
-    ({ member, target }) =>
-      member && !agentSetsGroupOptions(member) && target?.options?.[option] !== undefined,
-  );
-  if (skipping.length === 0) return undefined;
-  return `${option} cannot be set by the older agents of ${joinInstanceNames(skipping)}. Set spec.update.agent: now.`;
 }

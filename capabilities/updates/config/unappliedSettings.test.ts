@@ -46,22 +46,6 @@ test("removing a reserved option restarts no instance", async () => {
   expect(harness.listDeleteCalls("Pod")).toEqual([]);
 });
 
-test("reports a removed option that an older agent cannot reset, with the remedy", async () => {
-  await harness.createReadyCluster({ config: { wait_timeout: 60 } });
-  harness.applySpec({});
-  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { options: {} });
-  await harness.reconcile();
-  expect(harness.condition("ConfigApplied")).toMatchObject({
-    reason: "Rejected",
-    message:
-      "Removed options are still in effect because agents from an older release cannot reset them: wait_timeout on shop-0. Set spec.update.agent: now, or restart the instances.",
-  });
-  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { options: { takesBack: true } });
-  await harness.reconcile();
-  expect(harness.condition("ConfigApplied")).toMatchObject({ status: "True" });
-  expect(harness.listDeleteCalls("Pod")).toEqual([]);
-});
-
 test("reports a conflict between rootAccess: remote and an existing root account, with the remedy", async () => {
   await harness.createReadyCluster({ rootAccess: "remote" });
   const sent = [...harness.agents.intents.values()].map((intents) => intents.at(-1)?.remoteRoot);
@@ -86,17 +70,4 @@ test("reports a reserved name in a Secret by Secret and key, without revealing t
   });
   expect(harness.events("Refused")).toHaveLength(1);
   expect(harness.condition("Ready").status).toBe("True");
-});
-
-test("reports a group's transaction size limit that an older agent skips, with the remedy", async () => {
-  await harness.createReadyCluster({ topology: "group" });
-  harness.applySpec({ topology: "group", config: { group_replication_transaction_size_limit: "512M" } });
-  harness.simulateHealthyMembers(SAMPLE_VOTER_NAMES, { agentVersion: "0.3.0" });
-  await harness.reconcile();
-  expect(harness.condition("ConfigApplied").message).toMatch(
-    /^group_replication_transaction_size_limit .*update.agent: now/,
-  );
-  harness.agents.updateAllMembers({ agentVersion: "0.4.0" });
-  await harness.reconcile();
-  expect(harness.condition("ConfigApplied")).toMatchObject({ status: "True" });
 });

@@ -169,7 +169,7 @@ async function updateNextAgent(
   const step = decideAgentUpdateStep({
     members,
     sha256: bundle.sha256,
-    policy: observed.needsCurrentAgents ? "now" : update.agent,
+    policy: update.agent,
     primaryPolicy: update.primary,
     windowWait: maintenance?.windows?.length
       ? describeMaintenanceWindowWait(cluster, context.now)

@@ -33,7 +33,7 @@ export const linkCommand = defineCommand({
     name: { type: "string", valueName: "NAME", defaultText: "CLUSTER-site", help: "Name of the Secret." },
     restricted: {
       type: "boolean",
-      help: "Use the restricted link account instead of the members' replication account. Both sites need Porpoise 0.4.0 or later.",
+      help: "Use the restricted link account instead of the members' replication account.",
     },
   },
   examples: `
@@ -44,9 +44,7 @@ kubectl porpoise link shop --context=east --name=east | kubectl apply --context=
     const { name: clusterName, namespace } = metadata;
     const { restricted = false } = call.flags;
     if (restricted && status?.linkAccount === undefined)
-      throw new CliError(
-        `${clusterName} has no link account yet. Update its agents with spec.update.agent: now.`,
-      );
+      throw new CliError(`${clusterName} has no link account yet. Try again when the cluster is ready.`);
     const { api } = await call.connect();
     const found = new Map<string, Secret | undefined>();
     for (const [source, getSecretName] of Object.entries(SECRETS)) {

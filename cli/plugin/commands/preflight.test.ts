@@ -77,12 +77,6 @@ test("preflight deletes the temporary cluster after Ctrl-C", async () => {
   ]);
 });
 
-test("preflight creates nothing if the API server would drop checkOnly", async () => {
-  cli.api.dryRunCreate = async (object) => ({ ...object, spec: { replicaOf } });
-  expect((await cli.runCommand("preflight", "-f", file)).err).toContain("upgrade it");
-  expect(cli.api.requests).toEqual([]);
-});
-
 test("preflight prints an existing cluster's report and keeps the cluster", async () => {
   cli.api.put(buildSampleCluster({ replicaOf }));
   finishCheck(CLEAN);

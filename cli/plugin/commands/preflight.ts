@@ -7,7 +7,6 @@ import { SHORT_WAIT_LIMIT_MS, waitForCompletion } from "../actions/waitForComple
 import { resolveClusterArgument } from "../framework/clusters";
 import { defineCommand, type CommandInvocation } from "../framework/command";
 import { CLI_EXIT_CODES, CliError, createUsageError, toCliError } from "../framework/errors";
-import { getExternalSourceSpec } from "../../../api/kinds/bootstrap";
 import { buildCheckCluster, getCheckProgress, readMigrationManifest } from "../preflight/checkCluster";
 import { formatMigrationReport, readMigrationReport } from "../preflight/report";
 
@@ -59,11 +58,6 @@ async function checkManifest(call: PreflightCall, manifest: MySQLCluster): Promi
   if (namespace !== (call.globalFlags.namespace ?? namespace))
     throw createUsageError(`the manifest's namespace is ${namespace}, but -n specifies ${current}`);
   const cluster = buildCheckCluster(manifest, { namespace, suffix: randomBytes(3).toString("hex") });
-  // An older CRD drops the field, and the temporary cluster would then copy all the data.
-  if (getExternalSourceSpec((await api.dryRunCreate(cluster)).spec)?.checkOnly !== true)
-    throw new CliError(
-      "the installed version of Porpoise has no preflight check; upgrade it to 0.4.0 or later",
-    );
   await printKubeContextOnce(call);
   if (!(await api.create(cluster)))
     throw new CliError(`MySQLCluster ${cluster.metadata.name} already exists; try again`);

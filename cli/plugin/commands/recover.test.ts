@@ -69,34 +69,27 @@ test("recover changes nothing in a dry run or without confirmation", async () =>
 
 test("recover fails if the cluster still has quorum", async () => {
   const reason = "a majority answers (shop-1, shop-2): nothing is lost";
-  answers = { "shop-1-0": { reason }, "shop-2-0": { reason } };
+  answers = { "shop-1-0": { code: "HasQuorum", reason }, "shop-2-0": { code: "HasQuorum", reason } };
   const { out, err, code } = await cli.runCommand("recover", "shop", "--yes");
   expect(out).toContain(`shop-1   not a candidate: ${reason}`);
   expect(err).toContain("cluster shop has quorum and does not need recovery");
   expect(code).toBe(1);
 });
 
-test.each([
-  "mysqld of shop-0 does not run (down): it waited for the others, and starts now; plan again when it runs",
-  "mysqld of shop-0 does not run (starting)",
-  "mysqld of shop-0 does not run (rewinding)",
-])("recover waits for a previous primary whose agent reports: %s", async (reason) => {
-  answers["shop-0-0"] = { reason };
+test("recover waits for a previous primary whose mysqld is starting", async () => {
+  answers["shop-0-0"] = { code: "MysqldStarting", reason: "starting" };
   cli.onSleep = () => void (answers["shop-0-0"] = plan(8, "50"));
   const { out } = await cli.runCommand("recover", "shop", "--dry-run");
   expect(out).toContain("shop-0 would become the primary");
 });
 
-test.each(["shop-1 leads: nothing is lost", "shop-1 hears a leader: nothing is lost"])(
-  "recover retries a survivor that has not yet detected the loss of quorum: %s",
-  async (reason) => {
-    answers = { "shop-1-0": { reason } };
-    cli.onSleep = () => void (answers["shop-1-0"] = plan(7, "30"));
-    const { out, err } = await cli.runCommand("recover", "shop", "--dry-run");
-    expect(err).toContain("to detect the loss of quorum");
-    expect(out).toContain("shop-1 would become the primary");
-  },
-);
+test("recover retries a survivor that has not yet detected the loss of quorum", async () => {
+  answers = { "shop-1-0": { code: "HasQuorum", reason: "it hears a leader" } };
+  cli.onSleep = () => void (answers["shop-1-0"] = plan(7, "30"));
+  const { out, err } = await cli.runCommand("recover", "shop", "--dry-run");
+  expect(err).toContain("to detect the loss of quorum");
+  expect(out).toContain("shop-1 would become the primary");
+});
 
 test.each([
   { code: "MysqldStarting", reason: "any wording", waits: true },
@@ -113,8 +106,12 @@ test.each([
 );
 
 test("recover does not wait for a starting member if the others have quorum", async () => {
-  const healthy = { reason: "nothing is lost" };
-  answers = { "shop-0-0": healthy, "shop-1-0": healthy, "shop-2-0": { reason: "does not run (starting)" } };
+  const healthy = { code: "HasQuorum", reason: "nothing is lost" };
+  answers = {
+    "shop-0-0": healthy,
+    "shop-1-0": healthy,
+    "shop-2-0": { code: "MysqldStarting", reason: "starting" },
+  };
   const { err } = await cli.runCommand("recover", "shop", "--dry-run");
   expect(requests).toHaveLength(3);
   expect(err).toContain("Requesting recovery plans from shop-0, shop-1, shop-2");

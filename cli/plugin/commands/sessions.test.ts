@@ -79,8 +79,3 @@ test.each([
   });
   expect(requests).toEqual([]);
 });
-
-test("sessions gives the alternative for an agent of an earlier release", async () => {
-  list = { reason: "no GET /v1/sessions here" };
-  expect((await cli.runCommand("sessions", "shop")).err).toMatch(/too old.*porpoise\.kill_connection/);
-});

@@ -71,9 +71,7 @@ test.each([
   expect((await cli.runCommand("top", "shop", ...flags)).err).toContain(message);
 });
 
-test("top reports an outdated agent or a disabled performance_schema", async () => {
-  answer = { reason: "no GET /v1/statements here" };
-  expect((await cli.runCommand("top", "shop")).err).toContain("the agent of shop-0 is too old");
+test("top reports a disabled performance_schema", async () => {
   answer = { since: "2026-11-21T11:01:00Z", seconds: 0, statements: [], isOff: true };
   expect((await cli.runCommand("top", "shop")).err).toContain("performance_schema is off");
 });

@@ -54,7 +54,7 @@ function explainReplacement({ server }: ImportContext, definer: string | undefin
   if (server.accounts)
     return `their definer ${definer} ${server.accounts.has(definer) ? "is a system account" : "does not exist"}`;
   return server.applicationDatabase === undefined
-    ? `root cannot keep their definer ${definer} until the cluster's agents are updated (spec.update.agent: now)`
+    ? `root lacks the privilege to keep their definer ${definer}`
     : `only --account=root can keep their definer ${definer}`;
 }
 

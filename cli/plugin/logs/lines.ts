@@ -35,7 +35,6 @@ const LOGS: Readonly<Record<Exclude<LogComponent, "all">, readonly string[]>> = 
 };
 
 export function matchesLogComponent({ program, text }: MemberLogLine, component: LogComponent): boolean {
-  // The supervisor of an earlier release prints statement logs with the agent's prefix.
   const [, key, prefix] = (program === "mysqld" ? null : LOG_NAME.exec(text)) ?? [];
   return component === "all" || LOGS[component].includes(key ?? prefix ?? program ?? "");
 }

@@ -32,19 +32,12 @@ export async function fetchRecoveryPlan(
       ? {
           instance,
           refusal: answer.reason ?? "no reason given",
-          code: answer.code ?? inferLegacyCode(answer.reason),
+          code: answer.code ?? "NotPossible",
         }
       : { instance, plan: answer as QuorumRecoveryPlan };
   } catch (error) {
     return { instance, connectionError: (error as Error).message };
   }
-}
-
-/** Agents before 0.4.0 report their reason only as text. */
-function inferLegacyCode(reason = ""): RecoveryRejectionCode {
-  if (/plan again when it runs|plan there first|does not run \((starting|rewinding)\)/.test(reason))
-    return "MysqldStarting";
-  return /nothing (is|need be) lost/.test(reason) ? "HasQuorum" : "NotPossible";
 }
 
 /** @returns the new cluster ID, or the reason why the agent rejected the request */

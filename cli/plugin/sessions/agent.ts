@@ -42,10 +42,6 @@ async function request<Schema extends GenericSchema>(
 ): Promise<InferMessage<Schema>> {
   const response = await callAgentViaExec(call, member, { path: SESSIONS_PATH, body });
   const reason = extractAgentErrorReason(response);
-  if (reason?.startsWith("no GET"))
-    throw new CliError(
-      `the agent of ${member.instance} is too old to list sessions; as root, use SHOW PROCESSLIST and CALL porpoise.kill_connection(id), or update it with spec.update.agent: now`,
-    );
   if (reason !== undefined)
     throw new CliError(`cannot ${body ? "kill" : "list"} the sessions of ${member.instance}: ${reason}`);
   const message = parseWireMessage(schema, response);

@@ -12,11 +12,6 @@ export async function fetchQueryStatistics(
 ): Promise<TopStatementsReport> {
   const answer = await callAgentViaExec(call, member, { path: "/v1/statements" });
   const refusal = extractAgentErrorReason(answer);
-  // Released agents that lack this endpoint report it only as text.
-  if (refusal?.startsWith("no GET"))
-    throw new CliError(
-      `the agent of ${member.instance} is too old to collect query statistics; update it with spec.update.agent: now`,
-    );
   if (refusal !== undefined)
     throw new CliError(`cannot read query statistics from ${member.instance}: ${refusal}`);
   const statistics = parseWireMessage(TOP_STATEMENTS_SCHEMA, answer);

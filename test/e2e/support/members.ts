@@ -4,7 +4,6 @@ import {
   readClusterEvents,
   readMemberStatuses,
   readInstancePods,
-  readMemberStatus,
   readSecret,
   type ClusterRef,
 } from "../../kit/cluster/read";
@@ -12,7 +11,6 @@ import { findWritablePrimary } from "../../kit/cluster/snapshot";
 import { waitFor } from "../../kit/waits";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { buildInstanceHostname, getInstanceName, resourceNames } from "../../../api/kinds/names";
-import { hashAgentBundle } from "../../../agent/http/agentUpgrade";
 import { HttpAgentClient, type AgentTlsCredentials } from "../../../lib/agentClient/client";
 import { kubectl } from "../../../sandbox/kube";
 import { HEALTHY_TIMEOUT_MS } from "./sharedCluster";
@@ -49,21 +47,6 @@ async function readAgentCredentials({ namespace, name }: ClusterRef): Promise<Ag
     key: secret["tls.key"] ?? "",
     authority: secret["ca.crt"] ?? "",
   };
-}
-
-/** Replaces a running member's agent as the controller does, and waits until the member is ready. */
-export async function installAgent(ref: ClusterRef, instance: string, code: Buffer): Promise<void> {
-  const { ip = "" } = (await readInstancePods(ref)).find((one) => one.instance === instance) ?? {};
-  const address = { ip, host: buildInstanceHostname(ref.name, instance, ref.namespace) };
-  const sha256 = hashAgentBundle(code);
-  const response = await new HttpAgentClient().upgradeAgent(address, await readAgentCredentials(ref), {
-    code,
-    sha256,
-  });
-  await waitFor(`${instance} to run the other agent`, { deadlineMs: HEALTHY_TIMEOUT_MS }, async () => {
-    const { bundle, ready } = (await readMemberStatus(ip)) ?? {};
-    return bundle?.sha256 === sha256 && ready ? { value: undefined } : JSON.stringify(response);
-  });
 }
 
 /**

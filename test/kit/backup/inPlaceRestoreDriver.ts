@@ -33,7 +33,7 @@ export class InPlaceRestoreDriver {
       return all.every(({ closed, role }) => closed === true && role !== "primary");
     });
     const ordered = await this.sendRequest({ step: "swap", take, clusterId });
-    deepStrictEqual(ordered, { status: 200, response: { done: false, keepsAccounts: true } });
+    deepStrictEqual(ordered, { status: 200, response: { done: false } });
     return clusterId;
   }
 

@@ -20,7 +20,6 @@ import { buildInstanceHostname } from "../../../api/kinds/names";
 import { readInstallationImages } from "../../../api/mysql/images";
 import { toDefaultedCluster, type DefaultedCluster } from "../../../capabilities/core/cluster/cluster";
 import {
-  AgentTooOldError,
   type AgentAddress,
   type AgentBundle,
   type AgentClient,
@@ -181,8 +180,8 @@ export class FakeAgents implements AgentClient {
     this.onRebuild(this.parseInstanceName(host), request);
   }
 
-  /** The progress of a data verification. "old" simulates an agent that does not support it. */
-  verificationReport: DataVerificationReport | "old" = {
+  /** The progress of a data verification. */
+  verificationReport: DataVerificationReport = {
     instances: ["shop-0", "shop-1", "shop-2"],
     tables: 2,
     tablesDone: 0,
@@ -194,8 +193,6 @@ export class FakeAgents implements AgentClient {
 
   async verify({ host }: AgentAddress, _credentials: AgentTlsCredentials, { id }: DataVerificationRequest) {
     this.requests.push(`verify ${this.parseInstanceName(host)} ${id}`);
-    if (this.verificationReport === "old")
-      throw new AgentTooOldError(`the agent of ${this.parseInstanceName(host)} is of an older release`);
     return this.verificationReport;
   }
 
@@ -246,19 +243,18 @@ export class FakeAgents implements AgentClient {
     return this.accounts();
   }
 
-  /** Undefined simulates an agent that does not support inspections. */
+  /** Undefined simulates an inspection that fails. */
   inspection: AccountsInspection | undefined = { isWritable: false, users: [], databases: [] };
 
   async inspectAccounts(): Promise<AccountsInspection> {
-    if (!this.inspection) throw new AgentTooOldError("the agent of shop-0 is of an older release");
+    if (!this.inspection) throw new Error("the inspection timed out");
     return this.inspection;
   }
 
-  /** The findings of the upgrade check. Undefined simulates an agent that does not support it. */
-  upgradeFindings: readonly UpgradeFinding[] | undefined = [];
+  /** The findings of the upgrade check. */
+  upgradeFindings: readonly UpgradeFinding[] = [];
 
   async checkUpgrade(_address: AgentAddress): Promise<readonly UpgradeFinding[]> {
-    if (!this.upgradeFindings) throw new AgentTooOldError("the agent of shop-0 is of an older release");
     return this.upgradeFindings;
   }
 

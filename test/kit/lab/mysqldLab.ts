@@ -121,7 +121,6 @@ export class MysqldLab {
       isAddressReassigned: (memberId, address) =>
         [...this.observedAddresses].some(([id, at]) => at === address && id !== memberId),
       secrets: () => Promise.resolve(member.secrets),
-      peersSupportScrypt: () => Promise.resolve(member.peersSupportScrypt),
       hostState: store,
       limits: options.limits,
       log: (text, fields) => member.logLines.push(`${text} ${JSON.stringify(fields ?? {})}`),
@@ -145,7 +144,6 @@ export class LabMember {
   readonly logLines: string[] = [];
   secrets: AccountSecrets = LAB_SECRETS;
   /** Set to false to simulate peers that run an earlier release. */
-  peersSupportScrypt = true;
   mysql!: RaftMysqld;
   store!: AgentStateStore;
   supervisor!: ChildProcess;

@@ -13,7 +13,6 @@ import type { LoopbackCluster, LoopbackInstance } from "./cluster";
 const run = promisify(execFile);
 
 export const RELEASE_0_3_0 = "182b52a9";
-export const RELEASE_0_4_0 = "72e30824";
 export const RELEASE_0_5_0 = "87626221";
 export const RELEASE_0_6_0 = "09f228060";
 

@@ -19,7 +19,7 @@ import { sampleVariants } from "../../kit/variants";
 const IGNORED_KINDS = /^(Event|MySQLCluster|Pod|EndpointSlice) /;
 /** Keys that record a cluster's identity or history. The `applied` annotation is a digest that includes them. */
 const PER_CLUSTER_KEYS =
-  /^(resourceVersion|uid|generation|epoch|clusterId|porpoise\.dev\/(cluster-id|applied|ephemeral-storage-changed)|creationTimestamp)$/;
+  /^(resourceVersion|uid|generation|epoch|clusterId|porpoise\.dev\/(cluster-id|applied)|creationTimestamp)$/;
 const CLUSTER_ID = /"clusterId":"[-\w]+"/;
 /** These kinds inherit labels and annotations only at creation, as api.md documents. */
 const INHERIT_ONCE = /^(Secret|PersistentVolumeClaim) /;

@@ -27,7 +27,7 @@ export function getPreUpgradeOptions(
 }
 
 /**
- * Returns a `waitsFor` phrase, or undefined if mysqld can stop or its agent is too old to report dirty pages.
+ * Returns a `waitsFor` phrase, or undefined if mysqld can stop or its agent reports no dirty pages.
  */
 export function describeDirtyPageWait(instance: ObservedInstance): string | undefined {
   const { dirtyBytes = 0 } = instance.member ?? {};

@@ -78,16 +78,6 @@ export function findPreviousPrimaryClosing(
   return closed && (closed.term === term - 1 || closed.term === fromTerm) ? closed : undefined;
 }
 
-/** An agent up to 0.4.0 measures only the last part of an outage that took several elections. */
-export function mayOmitEarlierElections(
-  { from, fromTerm, term }: FailoverRecord,
-  statuses: readonly MemberStatus[],
-): boolean {
-  if (fromTerm !== undefined) return false;
-  const previous = statuses.find(({ name }) => name === from);
-  return previous?.lastWritable !== undefined && previous.lastWritable.term < term - 1;
-}
-
 /** The old primary may have failed before it could transfer leadership. */
 export const describeChangeOfPrimary = ({ lastFailover, term }: MemberStatus): string =>
   lastFailover?.term === term && lastFailover.reason !== "transfer"

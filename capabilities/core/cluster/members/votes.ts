@@ -44,9 +44,7 @@ export function getPendingMembershipChange({
 
 /** Returns a clause that explains why the leader has not started a membership change, if it reports a reason. */
 export function describeMembershipWait(leader: MemberStatus | undefined): string | undefined {
-  if (leader?.waitsFor === undefined) return undefined;
-  // Agents up to 0.3.0, which report no safety level, send a complete clause instead of a noun phrase.
-  return leader.safetyLevel === undefined ? leader.waitsFor : `waiting for ${leader.waitsFor}`;
+  return leader?.waitsFor === undefined ? undefined : `waiting for ${leader.waitsFor}`;
 }
 
 /** A member with an empty volume has no configuration and has never seen an election. */

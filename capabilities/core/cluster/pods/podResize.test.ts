@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { ANNOTATION } from "../../../../api/kinds/labels";
 import { toCanonicalSpecJson } from "../../../../api/plan/diff";
 import type { ContainerResources } from "../../../../api/plan/resize";
-import type { Pod, StatefulSet } from "../../../../lib/kube/objects";
+import type { Pod } from "../../../../lib/kube/objects";
 import { evaluatePodResize } from "./podResize";
 
 const original = { requests: { cpu: "1", memory: "1Gi" } };
@@ -15,21 +15,9 @@ const pod = {
   status: { containerStatuses: containers },
 } as unknown as Pod;
 
-test.each([
-  ["outdates the pod when it is first seen", original, {}, "old"],
-  ["still outdates the pod later", desiredResources, { [ANNOTATION.ephemeralStorageChanged]: "true" }, "old"],
-  ["restarts nothing if an earlier release left it unapplied", desiredResources, {}, "new"],
-])("a change of ephemeral storage %s", (_, resources, annotations, expected) => {
-  const template = { spec: { containers: [{ name: "mysql", resources }] } };
-  const statefulSet = { metadata: { annotations }, spec: { template } } as unknown as StatefulSet;
-  const state = evaluatePodResize({
-    pod,
-    statefulSet,
-    desiredResources,
-    revision: "new",
-    computeRevision: () => "old",
-  });
-  expect(state.revision ?? "old").toBe(expected);
+test("a change of ephemeral storage outdates the pod", () => {
+  const input = { pod, statefulSet: undefined, desiredResources, revision: "new" };
+  expect(evaluatePodResize({ ...input, computeRevision: () => "old" })).toEqual({});
 });
 
 const DISK = { "ephemeral-storage": "1Gi" };
@@ -48,11 +36,7 @@ test.each<[string, ContainerResources["limits"], ContainerResources]>([
   });
   const computeRevision = (resources: ContainerResources) => toCanonicalSpecJson({ resources }) ?? "";
   const mutated = [{ name: "mysql", resources: mutate("1") }];
-  // The annotation remains from an earlier change of the spec's ephemeral storage.
-  const annotations = {
-    [ANNOTATION.revision]: computeRevision(specify("1")),
-    [ANNOTATION.ephemeralStorageChanged]: "true",
-  };
+  const annotations = { [ANNOTATION.revision]: computeRevision(specify("1")) };
   const { pendingResize } = evaluatePodResize({
     pod: {
       metadata: { uid: "1", annotations },

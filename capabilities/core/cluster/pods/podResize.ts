@@ -135,36 +135,14 @@ const describeDisk = (resources: ContainerResources | undefined): string =>
     .map((amount) => parseQuantityNanos(amount ?? 0))
     .join();
 
-/**
- * Releases before 0.4.0 left a pod running when only its ephemeral storage changed. An upgrade must not restart
- * such a pod, so only a change that this controller has seen counts.
- */
-export function hasSeenDiskChange(existing: StatefulSet | undefined, desired: ContainerResources): boolean {
-  if (!existing?.spec) return false;
-  return (
-    existing.metadata.annotations?.[ANNOTATION.ephemeralStorageChanged] !== undefined ||
-    describeDisk(getRequestedPodResources(existing.spec.template)) !== describeDisk(desired)
-  );
-}
-
-/** Checks whether a release before 0.4.0 left the pod with other ephemeral storage than its template. */
-export const hasIgnoredDiskChange = (set: StatefulSet, pod: Pod): boolean =>
-  set.metadata.annotations?.[ANNOTATION.ephemeralStorageChanged] === undefined &&
-  hasSeenDiskChange(set, getRequestedPodResources(pod) ?? {});
-
-/**
- * `specified` is what the cluster's spec said when the pod was created. The pod has the annotation if its
- * StatefulSet was recreated (storage/template.ts).
- */
+/** `specified` is what the cluster's spec said when the pod was created. */
 const needsRestartForDisk = (
-  { statefulSet, desiredResources }: ResizeInput,
+  { desiredResources }: ResizeInput,
   pod: Pod,
   specified: ContainerResources,
 ): boolean =>
   describeDisk(specified) !== describeDisk(desiredResources) &&
-  describeDisk(getRequestedPodResources(pod)) !== describeDisk(desiredResources) &&
-  (hasSeenDiskChange(statefulSet, desiredResources) ||
-    pod.metadata.annotations?.[ANNOTATION.ephemeralStorageChanged] !== undefined);
+  describeDisk(getRequestedPodResources(pod)) !== describeDisk(desiredResources);
 
 /** Ephemeral storage cannot be resized and may be missing from the status, so it is taken from the spec. */
 function withEphemeralStorage(

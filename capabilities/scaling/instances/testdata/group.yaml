@@ -10,8 +10,7 @@ metadata:
     app.kubernetes.io/managed-by: porpoise
     porpoise.dev/cluster: shop
     porpoise.dev/instance: shop-0
-  annotations:
-    porpoise.dev/restarted-at: never
+  annotations: {}
   ownerReferences:
     - apiVersion: porpoise.dev/v1
       kind: MySQLCluster

@@ -11,8 +11,7 @@ metadata:
     porpoise.dev/cluster: shop
     porpoise.dev/instance: shop-witness
     porpoise.dev/pool: witness
-  annotations:
-    porpoise.dev/restarted-at: never
+  annotations: {}
   ownerReferences:
     - apiVersion: porpoise.dev/v1
       kind: MySQLCluster

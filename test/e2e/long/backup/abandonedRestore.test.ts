@@ -13,10 +13,9 @@ import {
   waitForHealthyCluster,
   type ClusterRef,
 } from "../../../kit/cluster/read";
-import { buildReleasedPrograms, RELEASE_0_5_0 } from "../../../kit/process/releasedAgents";
 import { waitUntil } from "../../../kit/waits";
 import { createBackupAndWait, createBackupClaim, deleteBackup, queryPrimary } from "../../support/backups";
-import { installAgent, patchClusterSpec, readPrimaryStatus } from "../../support/members";
+import { readPrimaryStatus } from "../../support/members";
 import { createRestore, deleteRestore, waitForRestore, waitForRestorePhase } from "../../support/restores";
 import {
   clusterTest,
@@ -166,21 +165,10 @@ clusterTest(
 );
 
 clusterTest(
-  "an in-place restore waits for an agent of 0.5.0 to be replaced, and the manual's command dumps the former data",
+  "the manual's command dumps the data from before an in-place restore",
   async () => {
-    const replica = (await readPrimaryStatus(KIOSK)).name === "kiosk-0" ? "kiosk-1" : "kiosk-0";
-    await installAgent(
-      KIOSK,
-      replica,
-      await readFile(join(await buildReleasedPrograms(RELEASE_0_5_0), "agent.js")),
-    );
     await queryPrimary(KIOSK, "UPDATE stock SET amount = 12");
     await createRestore("early", RESTORE);
-    const { phase } = await waitForRestore("early", "to name the remedy", ({ conditions = [] }) =>
-      conditions.some(({ message }) => message.includes("Set spec.update.agent: now")),
-    );
-    expect(phase).toBe("Pending");
-    await patchClusterSpec(KIOSK, { update: { agent: "now" } });
     const { instance = "" } = await waitForRestorePhase("early", "AwaitingConclusion");
     await waitUntilHealthy();
     expect(await queryPrimary(KIOSK, "SELECT amount FROM stock")).toEqual([{ amount: 10 }]);

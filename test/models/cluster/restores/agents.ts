@@ -237,7 +237,7 @@ export class RestoringAgents extends FakeAgents {
       member[request.what] = undefined;
       return { done: true };
     }
-    if (member.durable.clusterId === request.clusterId) return { done: true, keepsAccounts: true } as const;
+    if (member.durable.clusterId === request.clusterId) return { done: true } as const;
     const blocker = findDataSwapBlocker(member.name, getDataSwapReadiness(buildRaftState(member)), request, {
       hasPrepared: member.prepared !== undefined,
       hasFormer: member.former !== undefined,
@@ -246,6 +246,6 @@ export class RestoringAgents extends FakeAgents {
     if (pendingClusterId !== request.clusterId)
       return { refusal: `${member.name} was not closed for this data swap` };
     member.pendingSwap = request;
-    return { done: false, keepsAccounts: true } as const;
+    return { done: false } as const;
   }
 }

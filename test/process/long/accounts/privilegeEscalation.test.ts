@@ -181,14 +181,11 @@ describe("stored account digests", () => {
     expect((await digests()).length).toBeGreaterThan(3);
   });
 
-  test("keep the old format while older agents run, then upgrade without changing passwords", async () => {
+  test("of release 0.1.0 are upgraded without changing passwords", async () => {
     await listRecreatedAccounts(); // Waits for changes from earlier tests to finish.
-    leader.peersSupportScrypt = false;
     await writeLegacyDigests();
-    const [before, accounts] = [await digests(), await hashes()];
+    const accounts = await hashes();
     expect(await listRecreatedAccounts()).toEqual([LAST_ACCOUNT]);
-    expect(await digests()).toEqual(before);
-    leader.peersSupportScrypt = true;
     await waitUntil("all digests to use scrypt", allUseScrypt);
     expect(await listRecreatedAccounts()).toEqual([LAST_ACCOUNT]);
     expect(await hashes()).toEqual(accounts);

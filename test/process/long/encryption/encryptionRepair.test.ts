@@ -1,12 +1,12 @@
-/** Replacing the agent of release 0.3.0 repairs a partly encrypted instance without restarting mysqld. */
-import { readFile } from "node:fs/promises";
+/** A new pod repairs a volume that release 0.3.0 left partly encrypted. */
+import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { MYSQL_ADMIN_PORT } from "../../../../api/wire/agent";
 import { POD_ENV } from "../../../../api/wire/paths";
 import { LoopbackCluster } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
-import { buildReleasedPrograms, RELEASE_0_3_0, replaceAgent } from "../../../kit/process/releasedAgents";
+import { buildReleasedPrograms, RELEASE_0_3_0 } from "../../../kit/process/releasedAgents";
 import { waitUntil } from "../../../kit/waits";
 import {
   STARTUP_FIXTURE_STATEMENTS,
@@ -23,7 +23,7 @@ test.each([
   { name: "a single instance", members: 1, isGroup: false },
   { name: "a replica", members: 2, isGroup: false },
   { name: "a group member", members: 1, isGroup: true },
-])("completes partial encryption of $name in place", async ({ members, isGroup }) => {
+])("completes partial encryption of $name at the next start", async ({ members, isGroup }) => {
   const cluster = await LoopbackCluster.start({
     ...RELAXED_FAILOVER_TIMING,
     // Group Replication accepts only an address that an interface has: here, 127.0.0.1.
@@ -63,16 +63,17 @@ test.each([
   expect(await instance.sql(SELECT_STARTUP_RESULTS)).toMatchObject([
     { zone: "SYSTEM", frozen: "", locked: "N" },
   ]);
-  const pid = await instance.mysqldPid();
 
-  await replaceAgent(instance);
+  for (const each of cluster.instances) await each.terminate();
+  cluster.options.programs = undefined;
+  for (const each of cluster.instances) await rm(each.binDirectory, { recursive: true });
+  await Promise.all(cluster.instances.map((each) => each.start()));
   const writer = await cluster.waitForPrimary({ limitMs });
   await expectStartupComplete(instance);
   expect(await readable()).toEqual([]);
   await writer.sql("INSERT INTO shop.child VALUES (1, 1)");
   await waitUntil("the new row", async () => (await instance.sql("SELECT * FROM shop.child")).length === 1);
   expect(await instance.status()).toMatchObject({
-    pid: { mysqld: pid },
     errant: "",
     keyring: { tablespaces: { plain: 0 } },
   });

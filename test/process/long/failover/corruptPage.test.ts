@@ -9,7 +9,6 @@ import {
   prepareBackupJobConfig,
   startBackupJobProcess,
 } from "../../../kit/backup/backupJob";
-import { buildReleasedPrograms, RELEASE_0_5_0 } from "../../../kit/process/releasedAgents";
 import {
   DAMAGED_PAGE,
   buildVictimScanSql,
@@ -250,14 +249,9 @@ testInNamespace(
   },
 );
 
-test.each([
-  ["this release", undefined],
-  ["release 0.5.0", RELEASE_0_5_0],
-])("a clone inherits the mark of a donor that runs %s, until the table is dropped", async (_, commit) => {
-  const released = commit && (await buildReleasedPrograms(commit));
-  const programs = (ordinal: number) => (ordinal < 2 ? released : undefined);
+test("a clone inherits the mark of its donor, until the table is dropped", async () => {
   await expectInheritedMark(
-    await startWritableCluster({ subnet: 92, members: 3, config, programs, ...RELAXED_FAILOVER_TIMING }),
+    await startWritableCluster({ subnet: 92, members: 3, config, ...RELAXED_FAILOVER_TIMING }),
   );
 });
 

@@ -8,7 +8,6 @@ import { join } from "node:path";
 import type { RowDataPacket } from "mysql2/promise";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { buildSetLoginDelaysSql } from "../../../../agent/raft/mysqld/acknowledgers/loginDelays";
-import { listUnfixedRisks } from "../../../../api/wire/safetyFixes";
 import {
   BINLOG_PASSWORD,
   BinlogClient,
@@ -18,7 +17,6 @@ import {
 import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../../../kit/process/cluster";
 import { TEST_MYSQL_ACCOUNTS } from "../../../kit/process/instance";
 import { TESTED_MYSQL_SERIES } from "../../../kit/process/mysqlPackage";
-import { buildReleasedPrograms, RELEASE_0_3_0, replaceAgents } from "../../../kit/process/releasedAgents";
 import { sleep, waitUntil } from "../../../kit/waits";
 import { ExternalTestServer } from "../../../kit/migration/externalServer";
 import { freezeProcess } from "../../../kit/faults/freeze";
@@ -134,7 +132,6 @@ describe.each(["ON", "OFF"])("performance_schema=%s", (performanceSchema) => {
   beforeAll(async () => {
     cluster = await startRelaxedCluster({
       subnet: 140,
-      programs: await buildReleasedPrograms(RELEASE_0_3_0),
       config: { performance_schema: performanceSchema },
     });
     primary = await initialiseCluster(cluster);
@@ -144,17 +141,7 @@ describe.each(["ON", "OFF"])("performance_schema=%s", (performanceSchema) => {
   });
   afterAll(() => cluster.close());
 
-  test("replacing the agents of 0.3.0 ends external acknowledgements without restarting mysqld", async () => {
-    const mysqldPids = () => Promise.all(cluster.instances.map((instance) => instance.mysqldPid()));
-    const before = await mysqldPids();
-    await replicate(primary, "ON");
-    await waitUntil("the external replica counts", async () => (await semiSyncClients(primary)) === 3);
-    expect(await commitsWithoutVoters(8_000)).toBe(true);
-    expect(listUnfixedRisks(await primary.status())).not.toEqual([]);
-
-    primary = await replaceAgents(cluster);
-    expect(await mysqldPids()).toEqual(before);
-    expect(listUnfixedRisks(await primary.status())).toEqual([]);
+  test("stops a semi-synchronous replica, but not a CDC client with the same account", async () => {
     const cdc = connectClient({ user: "cdc", semiSync: false });
     await waitUntilAccepted(cdc);
     const connections = cdc.streams.length;

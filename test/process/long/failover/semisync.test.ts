@@ -187,7 +187,6 @@ test("a restarted agent reattaches to the running mysqld", async () => {
     mysqld: "running",
     writable: true,
     unsafeData: false,
-    canSuspend: true,
   });
   expect(await a.pid()).toBe(pid);
   expect(await a.run(2, { name: "startMysqld" })).toMatchObject({ type: "mysqldReady" });

@@ -5,13 +5,11 @@ import {
   expectOnlyAPause,
   freezePod,
   startWritableCluster,
-  switchOverTo,
   waitForRoles,
   waitForSuccessor,
 } from "../../../kit/faults/stalls";
 import type { LoopbackCluster, LoopbackClusterOptions, LoopbackInstance } from "../../../kit/process/cluster";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
-import { buildReleasedPrograms, RELEASE_0_5_0, replaceAgent } from "../../../kit/process/releasedAgents";
 import { waitUntil } from "../../../kit/waits";
 
 const startCluster = (options: LoopbackClusterOptions = {}) =>
@@ -73,40 +71,6 @@ test("FLUSH on both replicas interrupts nothing, and one of them wins if the pri
   });
   await waitForEqualGtids(cluster);
   expect(await listEvents(cluster, /^(Diverged|Cloned)/)).toEqual([]);
-});
-
-test("FLUSH is harmless beside voters of 0.5.0, and a new agent releases a member that they quarantined", async () => {
-  const cluster = await startCluster({ programs: await buildReleasedPrograms(RELEASE_0_5_0) });
-  const {
-    primary,
-    replicas: [first, second],
-  } = await waitForRoles(cluster);
-  await first.sql("FLUSH STATUS");
-  await waitUntil("the quarantine", async () => (await first.status()).errant !== "");
-  await replaceAgent(first);
-  // The old primary commits no empty transactions, so the sets differ until a new agent leads.
-  await expectNoDataLoss(cluster, async () => {
-    await first.sql("FLUSH PRIVILEGES");
-    await second.terminate();
-    await primary.sql("INSERT INTO app.ids VALUES ('acknowledged by the flushed replica')");
-    await second.start();
-    await switchOverTo(cluster, first);
-  });
-  await replaceAgent(second);
-  // The remaining old voter receives the empty transaction, and compares its set again after a restart.
-  await expectNoDataLoss(cluster, async () => {
-    await second.sql("FLUSH STATUS");
-    const { serverUuid = "" } = await second.status();
-    await waitUntil(
-      "the empty transaction",
-      async () => (await primary.status()).executed?.includes(serverUuid) === true,
-    );
-    await primary.terminate();
-    await primary.start();
-  });
-  await waitForEqualGtids(cluster);
-  expect((await primary.status()).agentVersion).toBe("0.5.0");
-  expect(await listEvents(cluster, /^(Diverged|Cloned)/)).toHaveLength(1);
 });
 
 test("replicas with stopped appliers are rebuilt, although the primary is killed during the first clone", async () => {

@@ -1,7 +1,4 @@
-/**
- * Upgrading the agents gives a cluster from an earlier release the current defaults, without restarting any
- * replica's mysqld.
- */
+/** New pods give the volumes of an earlier release the current defaults. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { connectToMysqld } from "../../../../agent/mysqld/connections/connect";
 import { LoopbackCluster, connectAsApplication, type LoopbackInstance } from "../../../kit/process/cluster";
@@ -10,7 +7,7 @@ import { runAndClose } from "../../../kit/loopback/sessions";
 import { initialiseForWriters, startRelaxedCluster } from "../../../kit/loopback/steps";
 import { getAgentLogin } from "../../../kit/process/podSetup";
 
-/** Puts mysqld into the state that the earlier release left it in. */
+/** Puts the data into the state that the earlier release left it in. */
 const RESET_TO_LEGACY_STATE = [
   "SET sql_log_bin=0",
   "SET GLOBAL super_read_only=OFF",
@@ -20,8 +17,6 @@ const RESET_TO_LEGACY_STATE = [
   "DELETE FROM porpoise.account WHERE name LIKE '%porpoise.kill%'",
   "ALTER USER porpoise@localhost, porpoise_repl@'%', root@localhost, app@'%' WITH MAX_USER_CONNECTIONS 0 PASSWORD EXPIRE DEFAULT PASSWORD HISTORY DEFAULT PASSWORD REUSE INTERVAL DEFAULT PASSWORD REQUIRE CURRENT DEFAULT",
   "REVOKE SERVICE_CONNECTION_ADMIN ON *.* FROM root@localhost",
-  "SET GLOBAL log_bin_trust_function_creators=OFF",
-  "SET GLOBAL sql_mode='STRICT_TRANS_TABLES,NO_ENGINE_SUBSTITUTION'",
 ];
 
 const runStatements = async (instance: LoopbackInstance, statements: readonly string[]): Promise<void> =>
@@ -41,18 +36,11 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-test("upgraded agents add time zones, procedures, account exemptions and defaults to all members", async () => {
-  const primary = await cluster.waitForPrimary();
-  const { term } = await primary.status();
-  const replicas = cluster.instances.filter((each) => each !== primary);
-  const pids = await Promise.all(replicas.map((replica) => replica.mysqldPid()));
-  for (const instance of [...replicas, primary]) {
-    const before = await instance.agentPid();
-    process.kill(before, "SIGTERM");
-    await waitUntil("the next agent", async () => (await instance.agentPid()) !== before, 30_000);
-  }
+test("new pods add time zones, procedures, account exemptions and defaults to all members", async () => {
+  const { term } = await (await cluster.waitForPrimary()).status();
+  await Promise.all(cluster.instances.map((instance) => instance.terminate()));
+  await Promise.all(cluster.instances.map((instance) => instance.start()));
   const next = await cluster.waitForPrimary({ above: term });
-  expect(await Promise.all(replicas.map((replica) => replica.mysqldPid()))).toEqual(pids);
   const selectState = `SELECT CONVERT_TZ('2026-07-01 12:00:00', 'UTC', 'Europe/Berlin') IS NOT NULL zones,
     (SELECT COUNT(*) FROM mysql.user WHERE password_lifetime IS NULL AND user IN ('porpoise', 'porpoise_repl', 'root', 'app')) bound,
     (SELECT COUNT(*) FROM information_schema.routines WHERE routine_schema = 'porpoise') procedures,
@@ -67,4 +55,5 @@ test("upgraded agents add time zones, procedures, account exemptions and default
     );
   const app = await connectAsApplication(next.host, 5_000);
   await app.query("CREATE FUNCTION twice(n INT) RETURNS INT RETURN 2 * n").finally(() => app.destroy());
+  expect(await next.sql("SELECT app.twice(2) n")).toEqual([{ n: 4 }]);
 });
