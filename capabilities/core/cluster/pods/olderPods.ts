@@ -33,7 +33,7 @@ export function buildOlderPodsConditions({ cluster, observed }: ClusterStatusCon
   const message =
     `A Porpoise release before ${PREVIOUS_RELEASE} created the pods of ${joinInstanceNames(older)}. ` +
     "The cluster keeps running, but its pods and agents are not updated. " +
-    `To replace them without downtime, install Porpoise ${PREVIOUS_RELEASE}, run a restart operation, and upgrade again.` +
+    `To replace them one at a time, install Porpoise ${PREVIOUS_RELEASE}, run a restart operation, and upgrade again.` +
     (usesEphemeralStorage(cluster.spec) ? "" : stop);
   return [stalledCondition("PodsTooOld", message)];
 }
