@@ -150,7 +150,6 @@ export const DESIRED_ACCOUNTS_SCHEMA = objectSchema({
    */
   usersWithoutPassword: maybe(listSchema(USER_DECLARATION)),
   databases: listSchema(DESIRED_DATABASE),
-  /** Agents up to 0.3.0 ignore this, and require `adopt`. */
   handover: maybe(ACCOUNT_HANDOVER),
   policy: maybe(PASSWORD_POLICY),
   /** MySQL Router may accept plain-text logins, and has to know which accounts require TLS. */

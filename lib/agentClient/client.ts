@@ -95,10 +95,7 @@ export interface AgentClient {
    * @throws if it is unknown whether the agent received the request.
    */
   restore: AgentMethod<InPlaceRestoreRequest, InPlaceRestoreResponse | InPlaceRestoreRefusal>;
-  /**
-   * Lists the features that the member's accounts and data use and that the given MySQL series has removed.
-   * @throws AgentTooOldError
-   */
+  /** Lists the features that the member's accounts and data use and that the given MySQL series has removed. */
   checkUpgrade: AgentMethod<string, readonly UpgradeFinding[]>;
   /**
    * Plans a recovery from quorum loss: what this member has and what may be lost. A rejection is returned
@@ -113,26 +110,23 @@ export interface AgentClient {
    * request.
    */
   recover: AgentMethod<string, OrRefusal<QuorumRecoveryResult>>;
-  /**
-   * Starts comparing all members' data, or reports the progress. A rejection is returned. @throws
-   * AgentTooOldError
-   */
+  /** Starts comparing all members' data, or reports the progress. A rejection is returned. */
   verify: AgentMethod<DataVerificationRequest, OrRefusal<DataVerificationReport>>;
   /**
    * Sends a promotion step to the leader of a source or replica cluster.
-   * @throws AgentTooOldError, or an error with the agent's reason.
+   * @throws with the agent's reason.
    */
   sendSiteCommand: AgentMethod<WriterRoleRequest, WriterRoleResponse>;
-  /** Returns the leader's report on the `count` declared accounts and databases. @throws AgentTooOldError */
+  /** Returns the leader's report on the `count` declared accounts and databases. */
   accounts(address: AgentAddress, credentials: AgentTlsCredentials, count: number): Promise<AccountsReport>;
   /**
    * Sends the declared accounts and databases to the leader.
-   * @throws AgentTooOldError, or an error with the agent's reason if it is not the leader.
+   * @throws with the agent's reason if it is not the leader.
    */
   putAccounts: AgentMethod<DesiredAccounts, AccountsReport>;
-  /** Changes nothing, and also works on a replica cluster. @throws AgentTooOldError before 0.4.0. */
+  /** Changes nothing, and also works on a replica cluster. */
   inspectAccounts: AgentMethod<AccountsInspectionRequest, AccountsInspection>;
-  /** Sends further passwords of declared accounts to a member. @throws AgentTooOldError */
+  /** Sends further passwords of declared accounts to a member. */
   putPasswords: AgentMethod<PasswordsRequest, PasswordsResponse>;
   /** Starts a clone onto the member's current volume. Throws with the agent's reason if it refuses. */
   rebuild(
@@ -141,9 +135,6 @@ export interface AgentClient {
     request: InPlaceRebuildRequest,
   ): Promise<void>;
 }
-
-/** The agent's release does not support the request (api/wire/earlierReleases.ts). */
-export class AgentTooOldError extends Error {}
 
 /** The agent is running, but it and the controller do not trust the same CA. */
 export class AgentCertificateError extends Error {}
@@ -205,8 +196,6 @@ interface AgentCall {
   readonly maxBytes?: number;
   /** Additional HTTP statuses that are returned instead of thrown. */
   readonly acceptedStatuses?: readonly number[];
-  /** Completes "too old to …". If it is set, status 404 throws an AgentTooOldError. */
-  readonly feature?: string;
   /** If it is set, status 409 throws an error with the agent's reason, or else with this one. */
   readonly defaultConflictReason?: string;
 }
@@ -220,9 +209,6 @@ const postAction = (path: string, message: object): AgentCall => ({
   ...post(path, message),
   timeoutMs: ACTION_TIMEOUT_MS,
 });
-
-const createTooOldError = (host: string, feature: string): Error =>
-  new AgentTooOldError(`the agent on ${host} is too old to ${feature}`);
 
 export class HttpAgentClient implements AgentClient {
   private readonly pool = new Map<string, ConnectionPool>();
@@ -369,7 +355,6 @@ export class HttpAgentClient implements AgentClient {
     const { body } = await this.call(address, credentials, {
       ...post("/v1/accounts/inspection", message),
       ...accountsLimits(message.users.length + message.databases.length),
-      feature: "inspect replicated accounts",
       defaultConflictReason: "the agent rejected the request",
     });
     return parseResponse(address, "accounts", () => parseAccountsInspection(body));
@@ -382,7 +367,6 @@ export class HttpAgentClient implements AgentClient {
   ): Promise<PasswordsResponse> {
     const { body } = await this.call(address, credentials, {
       ...post("/v1/passwords", passwords),
-      feature: "cache passwords",
       defaultConflictReason: "the agent belongs to another cluster",
     });
     return parsePasswordsResponse(body);
@@ -397,7 +381,6 @@ export class HttpAgentClient implements AgentClient {
       ...request,
       path: "/v1/accounts",
       acceptedStatuses: [413],
-      feature: "support MySQLUsers and MySQLDatabases",
       defaultConflictReason: "the member is not the primary",
     });
     if (status === 413)
@@ -410,7 +393,7 @@ export class HttpAgentClient implements AgentClient {
   private async call(
     { ip, host }: AgentAddress,
     credentials: AgentTlsCredentials,
-    { method, path, payload, headers, feature, defaultConflictReason, ...limits }: AgentCall,
+    { method, path, payload, headers, defaultConflictReason, ...limits }: AgentCall,
   ): Promise<{ status: number; body: string }> {
     const { timeoutMs = CALL_TIMEOUT_MS, maxBytes = MAX_RESPONSE_BYTES, acceptedStatuses = [] } = limits;
     const agent = this.getHttpsAgent(host, credentials);
@@ -423,7 +406,6 @@ export class HttpAgentClient implements AgentClient {
         throw new AgentCertificateError(failed(getErrorMessage(error)).message);
       throw failed(code === "ETIMEDOUT" ? "the request timed out" : getErrorMessage(error));
     });
-    if (status === 404 && feature !== undefined) throw createTooOldError(host, feature);
     // A 409 response carries a reason, such as that the agent has a newer generation or is not the leader.
     if (status === 409 && defaultConflictReason !== undefined)
       throw new Error(parseAgentErrorReason(body) ?? defaultConflictReason);

@@ -223,16 +223,6 @@ describe("a MySQLUser or MySQLDatabase", () => {
     expect(harness.kube.all("Secret")).toEqual([]);
   });
 
-  test("waits for an agent that supports account management", async () => {
-    const { AgentTooOldError } = await import("../../../lib/agentClient/client");
-    harness.agents.accounts = () => Promise.reject(new AgentTooOldError("404"));
-    harness.applyUser("api");
-    await harness.reconcile();
-    expect(harness.describeStatus("MySQLUser retail/api")).toBe(
-      "Pending: Waiting for the agent of shop-0 to be updated to a release that supports account management.",
-    );
-  });
-
   test("is retried soon if the agent is no longer the leader", async () => {
     harness.agents.accounts = () => Promise.reject(new Error("this member does not lead"));
     harness.applyUser("api");

@@ -5,7 +5,7 @@
  */
 import type { PasswordsResponse } from "../../../api/wire/passwords";
 import { getErrorMessage } from "../../../utils/errorMessage";
-import { AgentTooOldError, type AgentAddress, type AgentClient } from "../../../lib/agentClient/client";
+import type { AgentAddress, AgentClient } from "../../../lib/agentClient/client";
 import type { ControllerLogger } from "../../../lib/kube/log";
 import type { ClusterAccountContext } from "./reconciler";
 import type { UserSecretsResult } from "./secrets";
@@ -50,7 +50,6 @@ export class PasswordDistributor {
     await Promise.all(
       members.map((address) =>
         sendToMember(address).catch((error: unknown) => {
-          if (error instanceof AgentTooOldError) return;
           this.log?.warn(
             { agent: address.host, error: getErrorMessage(error) },
             "failed to send account passwords to the agent",

@@ -8,7 +8,7 @@ import { MYSQLDATABASE_KIND } from "../../../api/kinds/mysqldatabase";
 import { MYSQLUSER_KIND } from "../../../api/kinds/mysqluser";
 import { deriveLoginKey } from "../../../api/mysql/linkAccount";
 import type { InspectedObject } from "../../../api/wire/accountsInspection";
-import { AgentTooOldError, type AgentClient } from "../../../lib/agentClient/client";
+import type { AgentClient } from "../../../lib/agentClient/client";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import { unlessForbidden } from "../../../lib/kube/errors";
 import type { KubeClient } from "../../../lib/kube/port";
@@ -138,12 +138,10 @@ async function inspectResources(
     }
     return { isPromoted, inspected };
   } catch (error) {
-    return error instanceof AgentTooOldError
-      ? {
-          isPromoted,
-          waitsFor: `the agent of ${leader.name} to be updated (set the cluster's spec.update.agent: now)`,
-        }
-      : { isPromoted: false, waitsFor: `the agent of ${leader.name} to respond: ${getErrorMessage(error)}` };
+    return {
+      isPromoted: false,
+      waitsFor: `the agent of ${leader.name} to respond: ${getErrorMessage(error)}`,
+    };
   }
 }
 

@@ -4,7 +4,7 @@ import type { AccountHandover, DesiredDatabase, DesiredUser } from "../../../api
 import { getErrorMessage } from "../../../utils/errorMessage";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { getAccountName } from "../../../api/kinds/mysqluser";
-import { AgentTooOldError, type AgentClient } from "../../../lib/agentClient/client";
+import type { AgentClient } from "../../../lib/agentClient/client";
 import type { ControllerLogger } from "../../../lib/kube/log";
 import type { LeaderAgentAccess, ClusterAccountContext } from "./reconciler";
 import {
@@ -106,10 +106,6 @@ async function sendDocument(
     if (current.revision === desired.revision) return { report: current };
     return { report: await agents.putAccounts(address, credentials, desired) };
   } catch (error) {
-    if (error instanceof AgentTooOldError)
-      return buildWaitResult(
-        `the agent of ${name} to be updated to a release that supports account management`,
-      );
     log?.warn(
       { agent: name, error: getErrorMessage(error) },
       "failed to send the declared accounts and databases to the agent",

@@ -3,7 +3,6 @@ import { beforeEach, describe, expect, test } from "vitest";
 import { isOwnedBy } from "../../../agent/accounts/users/ownership";
 import { matchesPasswordHash } from "../../../api/mysql/passwordHash";
 import type { DesiredUser } from "../../../api/wire/users";
-import { AgentTooOldError } from "../../../lib/agentClient/client";
 import { toObjectRef } from "../../../lib/kube/objects";
 import { buildRemoteClusterRef } from "../../kit/controller/remoteSites";
 import {
@@ -170,15 +169,6 @@ describe("a resource of the replica cluster", () => {
     expect(harness.describeStatus("MySQLUser west/api")).toMatch(
       /^NotReplicated: .* a promotion would create it/,
     );
-  });
-
-  test("with agents of an earlier release asks for an update, and is applied after a promotion", async () => {
-    inspectionError = new AgentTooOldError("too old");
-    harness.apply("MySQLUser west/api");
-    await settle();
-    expect(harness.describeStatus("MySQLUser west/api")).toContain("spec.update.agent: now");
-    await promote("west");
-    expect(isAccepted(harness.readSecret("west/api-mysql"))).toBe(true);
   });
 });
 
