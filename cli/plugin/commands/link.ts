@@ -31,10 +31,7 @@ export const linkCommand = defineCommand({
   args: [{ name: "CLUSTER", optional: true }],
   flags: {
     name: { type: "string", valueName: "NAME", defaultText: "CLUSTER-site", help: "Name of the Secret." },
-    restricted: {
-      type: "boolean",
-      help: "Use the restricted link account instead of the members' replication account.",
-    },
+    restricted: { type: "boolean", help: "Has no effect: the Secret always has the restricted link account." },
   },
   examples: `
 # Copy the replication credentials of shop from the context east to the context west
@@ -42,8 +39,7 @@ kubectl porpoise link shop --context=east --name=east | kubectl apply --context=
   async run(call) {
     const { metadata, status } = await resolveClusterArgument(call, call.args[0]);
     const { name: clusterName, namespace } = metadata;
-    const { restricted = false } = call.flags;
-    if (restricted && status?.linkAccount === undefined)
+    if (status?.linkAccount === undefined)
       throw new CliError(`${clusterName} has no link account yet. Try again when the cluster is ready.`);
     const { api } = await call.connect();
     const found = new Map<string, Secret | undefined>();
@@ -57,9 +53,9 @@ kubectl porpoise link shop --context=east --name=east | kubectl apply --context=
         throw new CliError(
           `Secret ${SECRETS[source](clusterName)} has no key ${sourceKey} yet. Try again when the cluster is ready.`,
         );
-      if (!restricted || key !== "password") return [[key, value]];
+      if (key !== "password") return [[key, value]];
       const password = Buffer.from(value, "base64").toString();
-      // An earlier release waits for the missing key instead of replicating the members' own account.
+      // The members' own password stays here, because their account can pass a fence (offline_mode).
       return [
         ["link-password", btoa(deriveLinkLogin(password).password)],
         ["login-key", btoa(deriveLoginKey(password) ?? "")],

@@ -49,7 +49,7 @@ const KILL_FLAGS = {
     type: "string",
     valueName: "ID",
     multiple: true,
-    help: "Select the session with this ID. Can be repeated.",
+    help: "Select the session with this ID.",
   },
   account: { type: "string", valueName: "NAME", help: "Select the sessions of this MySQL user name." },
   digest: {

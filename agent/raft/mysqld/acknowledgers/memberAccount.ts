@@ -1,5 +1,5 @@
 /**
- * Finds external replicas among the clients that use the members' own account, which `kubectl porpoise link` prints
+ * Finds external replicas among the clients that use the members' own account, which older link Secrets contain
  * (docs/adr/0040). Disconnecting a member would block writes, so a client counts as external only on positive evidence.
  * That evidence never depends on an address, a server UUID or the current membership, all of which change. Pure.
  */
