@@ -6,6 +6,9 @@ export type { MySQLUserSpec, MySQLUserStatus } from "../generated/mysqluser";
 
 export const MYSQLUSER_KIND = "MySQLUser";
 
+/** How long the previous password keeps working by default. */
+export const DEFAULT_PASSWORD_OVERLAP = "24h";
+
 export type MySQLUser = PorpoiseResource<typeof MYSQLUSER_KIND, MySQLUserSpec, MySQLUserStatus>;
 
 export type MySQLUserGrant = NonNullable<MySQLUserSpec["grants"]>[number];

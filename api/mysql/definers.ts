@@ -8,7 +8,7 @@ import { quoteStringList } from "./quote";
  */
 export function buildDefinedObjectsSql(users?: readonly string[]): string {
   const user = "LEFT(definer, CHAR_LENGTH(definer) - CHAR_LENGTH(SUBSTRING_INDEX(definer, '@', -1)) - 1)";
-  const where = users ? `${user} IN (${quoteStringList(users)})` : "definer NOT LIKE 'mysql.%'";
+  const where = users ? `${user} IN (${quoteStringList(users) || "NULL"})` : "definer NOT LIKE 'mysql.%'";
   return [
     ["views", "'VIEW'", "table_schema", "table_name", "''", "security_type"],
     ["routines", "routine_type", "routine_schema", "routine_name", "''", "security_type"],

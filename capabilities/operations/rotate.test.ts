@@ -3,6 +3,7 @@
  * the accounts (accounts.test.ts).
  */
 import { beforeEach, expect, test } from "vitest";
+import { formatRfc3339 } from "../../lib/kube/time";
 import type { MySQLUser, MySQLUserSpec } from "../../api/kinds/mysqluser";
 import { API_VERSION } from "../../api/kinds/names";
 import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
@@ -59,7 +60,7 @@ test("requests each generated password once and succeeds when all have changed",
   await harness.reconcile();
   expect(harness.status("act")).toMatchObject({
     phase: "Succeeded",
-    result: "Rotated 2 passwords. Previous passwords remain valid during the grace period.",
+    result: `Rotated 2 passwords. Previous passwords remain valid for the overlap of 24h, until ${formatRfc3339(new Date(Date.parse(requestedAt!) + 86_400_000))}.`,
   });
   expect(readRequestTime("api")).toBe(requestedAt);
 });
@@ -88,8 +89,8 @@ test("rotates only the named accounts, and fails for accounts without a generate
   expect([readRequestTime("api"), readRequestTime("web")]).toEqual([undefined, expect.any(String)]);
   renew("web");
   await harness.reconcile();
-  expect(harness.status("one").result).toBe(
-    "Rotated 1 password. Previous passwords remain valid during the grace period.",
+  expect(harness.status("one").result).toContain(
+    "Rotated 1 password. Previous passwords remain valid for the overlap",
   );
   harness.createOperation("two", { type: "rotate", rotate: { what: "passwords", accounts: ["app", "own"] } });
   await harness.reconcile();

@@ -3,7 +3,13 @@
  * capabilities/accounts/users changes the password. Repeating a request with the same timestamp has no further effect.
  */
 import { getClusterNamespace } from "../../api/kinds/object";
-import { getAccountName, MYSQLUSER_KIND, type MySQLUser } from "../../api/kinds/mysqluser";
+import { parseDurationMs } from "../../api/kinds/duration";
+import {
+  DEFAULT_PASSWORD_OVERLAP,
+  getAccountName,
+  MYSQLUSER_KIND,
+  type MySQLUser,
+} from "../../api/kinds/mysqluser";
 import { ANNOTATION } from "../../api/kinds/labels";
 import { API_VERSION } from "../../api/kinds/names";
 import { toObjectRef, type KubeObject } from "../../lib/kube/objects";
@@ -82,12 +88,11 @@ function decide(situation: OperationSituation & Facts): OperationDecision<RenewP
     ({ metadata }) => (metadata.annotations?.[ANNOTATION.rotate] ?? "") < requestedAt,
   );
   const waiting = users.filter(({ status }) => (status?.passwordChangedAt ?? "") < requestedAt);
-  const validity = discard === "manual" ? "until the next password change" : "during the grace period";
   if (waiting.length === 0)
     return {
       steps: [{ name: STEP, phase: "Succeeded" }],
       finalOutcome: buildSucceededOutcome(
-        `Rotated ${formatCount(users.length, "password")}. Previous passwords remain valid ${validity}.`,
+        `Rotated ${formatCount(users.length, "password")}. Previous passwords remain valid ${discard === "manual" ? "until the next password change" : describeOverlap(situation)}.`,
       ),
     };
   const names = waiting.slice(0, 5).map(getAccountName).join(", ");
@@ -99,6 +104,13 @@ function decide(situation: OperationSituation & Facts): OperationDecision<RenewP
       effect: { action: "renewPasswords", users: unannotated, requestedAt, discard },
     }),
   };
+}
+
+/** Gives the time at which the first overlap ends. */
+function describeOverlap({ cluster, users }: OperationSituation & Facts): string {
+  const overlap = cluster.spec.passwords?.overlap ?? DEFAULT_PASSWORD_OVERLAP;
+  const changedAtMs = Math.min(...users.map(({ status }) => Date.parse(status?.passwordChangedAt ?? "")));
+  return `for the overlap of ${overlap}, until ${formatRfc3339(new Date(changedAtMs + parseDurationMs(overlap)))}`;
 }
 
 /** Only generated passwords are rotated. */

@@ -2,15 +2,14 @@
 import type { PasswordPolicy } from "../../../api/wire/users";
 import { parseDurationMs } from "../../../api/kinds/duration";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
+import { DEFAULT_PASSWORD_OVERLAP } from "../../../api/kinds/mysqluser";
 
 const DAY_MS = 86_400_000;
-/** How long the previous password keeps working by default. */
-const DEFAULT_OVERLAP = "24h";
 
 type Passwords = MySQLClusterSpec["passwords"];
 
 export const getPasswordOverlapMs = (passwords: Passwords): number =>
-  parseDurationMs(passwords?.overlap ?? DEFAULT_OVERLAP);
+  parseDurationMs(passwords?.overlap ?? DEFAULT_PASSWORD_OVERLAP);
 
 const parseDays = (text: string | undefined): number | undefined =>
   text === undefined ? undefined : parseDurationMs(text) / DAY_MS;

@@ -1,4 +1,6 @@
-import { MYSQLUSER_KIND, type MySQLUser } from "../../../api/kinds/mysqluser";
+import { MYSQLCLUSTER_KIND, type MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { getAccountName, MYSQLUSER_KIND, type MySQLUser } from "../../../api/kinds/mysqluser";
+import { getClusterNamespace } from "../../../api/kinds/object";
 import { API_VERSION, resourceNames } from "../../../api/kinds/names";
 import { ACTION_FLAGS, createResourceAndWait } from "../actions/runAction";
 import {
@@ -12,8 +14,9 @@ import { formatKubectlDelete } from "../actions/names";
 import { buildSucceededProgress } from "../actions/progress";
 import { runOperation, OPERATION_FLAGS } from "../actions/operations";
 import { resolveClusterArgument } from "../framework/clusters";
-import { CLI_EXIT_CODES, CliError, createUsageError } from "../framework/errors";
+import { CLI_EXIT_CODES, CliError, createUsageError, toCliError } from "../framework/errors";
 import { defineCommand, type CommandInvocation } from "../framework/command";
+import { SQL_SESSION_ACCOUNTS, type SqlSessionAccount } from "../sql/session";
 import {
   formatUserTable,
   PRIVILEGE_PRESET_NAMES,
@@ -28,7 +31,7 @@ const FLAGS = {
   on: {
     type: "string",
     valueName: "CLUSTER",
-    help: "Cluster to create the user on, or to filter the list by. Optional if the namespace has only one.",
+    help: "Cluster of the account, or to filter the list by. Optional if the namespace has only one.",
   },
   database: {
     type: "string",
@@ -51,11 +54,24 @@ const FLAGS = {
     help: "For create: host that the user may connect from.",
   },
   at: { ...OPERATION_FLAGS.at, help: "For rotate: start immediately, or in the next maintenance window." },
+  account: {
+    type: "string",
+    valueName: "ACCOUNT",
+    choices: SQL_SESSION_ACCOUNTS,
+    help: "For revoke-password: one of the cluster's own accounts, instead of a MySQLUser.",
+  },
+  to: {
+    type: "string",
+    valueName: "ACCOUNT",
+    help: "For reassign: the new definer, as a name or as user@host.",
+  },
   ...YES_FLAG,
   ...ACTION_FLAGS,
 } as const;
 
 type UsersCall = CommandInvocation<typeof FLAGS>;
+
+const ACTION_BY_FLAG = { at: "rotate", account: "revoke-password", to: "reassign" } as const;
 
 const ACTIONS: Readonly<Record<string, (call: UsersCall, name: string) => Promise<number>>> = {
   create: async (call, name) => {
@@ -95,21 +111,21 @@ const ACTIONS: Readonly<Record<string, (call: UsersCall, name: string) => Promis
     const { api } = await call.connect();
     if (call.flags["dry-run"]) {
       if (call.flags["dry-run"] === "server") await api.dryRunDelete(buildUserRef(user.metadata));
-      call.output.printLines([`would delete ${describeDeletedObjects(user)}`]);
+      call.output.printLines([`would delete ${describePlannedDeletion(user)}`]);
       return CLI_EXIT_CODES.done;
     }
     await printKubeContextOnce(call);
     if (isInteractiveTerminal(call.host)) {
-      call.output.printNotice(`This deletes ${describeDeletedObjects(user)}.`);
+      call.output.printNotice(`This deletes ${describePlannedDeletion(user)}.`);
       await confirmByTypingName(call, name);
     }
     await api.delete(buildUserRef(user.metadata), user.metadata.uid);
     if (call.flags["no-wait"]) return CLI_EXIT_CODES.done;
     const ended = await waitForCompletion<MySQLUser>(call, user, {
       getProgress: getUserDeletionProgress,
-      progressIfDeleted: buildSucceededProgress(`Deleted ${describeDeletedObjects(user)}`),
+      progressIfDeleted: buildSucceededProgress("deleted"),
     });
-    if (ended) call.output.printLines([ended.result]);
+    if (ended) call.output.printLines(await describeDeletion(call, user));
     return CLI_EXIT_CODES.done;
   },
   secret: async (call, name) => {
@@ -117,6 +133,33 @@ const ACTIONS: Readonly<Record<string, (call: UsersCall, name: string) => Promis
     const metadata = { name: getUserSecretName(user), namespace: user.metadata.namespace };
     const secret = { apiVersion: "v1", kind: "Secret", metadata };
     call.output.show(secret, () => [getUserSecretName(user)]);
+    return CLI_EXIT_CODES.done;
+  },
+  "revoke-password": async (call, name) => {
+    const { revokeUserPassword } = await import("../users/revokePassword");
+    const user = await getUser(call, name).catch((error: unknown) => {
+      if (toCliError(error).exitCode !== CLI_EXIT_CODES.absent) throw error;
+      const hint = "for the cluster's own accounts, use --account=app or --account=root";
+      throw new CliError(`${toCliError(error).message}; ${hint}`, CLI_EXIT_CODES.absent);
+    });
+    const { on = user.spec.cluster } = call.flags;
+    if (on !== user.spec.cluster)
+      throw createUsageError(`MySQLUser ${name} belongs to cluster ${user.spec.cluster}, not ${on}`);
+    return revokeUserPassword(call, user, await getUserCluster(call, user).catch(toCliError));
+  },
+  reassign: async (call, name) => {
+    const { to, on } = call.flags;
+    if (!to) throw createUsageError("users reassign requires --to=ACCOUNT, the new definer");
+    const { reassignObjects } = await import("../users/reassign");
+    const source = await findUser(call, name, on);
+    const cluster = await (source ? getUserCluster(call, source) : resolveClusterArgument(call, on));
+    const target = await findUser(call, to, cluster.metadata.name);
+    await reassignObjects(call, {
+      cluster,
+      from: source ? getAccountName(source) : name,
+      to: target ? getAccountName(target) : to,
+      isDryRun: call.flags["dry-run"] !== undefined,
+    });
     return CLI_EXIT_CODES.done;
   },
 };
@@ -129,6 +172,9 @@ export const usersCommand = defineCommand({
     { name: "USER", optional: true },
   ],
   flags: FLAGS,
+  description: [
+    "reassign changes the definer of an account's views, routines, triggers and events. Its USER and --to can also be an account in MySQL, as a name or as user@host.",
+  ],
   examples: `
 # List the MySQLUsers in the current namespace
 kubectl porpoise users
@@ -140,12 +186,24 @@ kubectl porpoise users create reports --on=shop --database='*' --preset=readOnly
 kubectl porpoise users rotate orders-api
 # Print the name of the Secret with the user's credentials
 kubectl porpoise users secret orders-api
+# Replace a leaked password at once, and end its sessions
+kubectl porpoise users revoke-password orders-api
+kubectl porpoise users revoke-password --account=app --on=shop
+# Give the views and stored programs of one account to another
+kubectl porpoise users reassign anna --to=migrator
 # Delete a user
 kubectl porpoise users drop orders-api`,
   async run(call) {
     const [action = "list", name] = call.args;
-    if (call.flags.at !== undefined && action !== "rotate")
-      throw createUsageError("--at applies only to users rotate");
+    for (const [flag, owner] of Object.entries(ACTION_BY_FLAG))
+      if (call.flags[flag as keyof typeof ACTION_BY_FLAG] !== undefined && action !== owner)
+        throw createUsageError(`--${flag} applies only to users ${owner}`);
+    if (call.flags.account !== undefined) {
+      if (name !== undefined) throw createUsageError("give either the name of a MySQLUser or --account");
+      const { revokeClusterPassword } = await import("../users/revokePassword");
+      const cluster = await resolveClusterArgument(call, call.flags.on);
+      return revokeClusterPassword(call, cluster, call.flags.account as SqlSessionAccount);
+    }
     if (action === "list") return listUsers(call);
     const act = ACTIONS[action];
     if (!act)
@@ -182,7 +240,56 @@ async function getUser(call: UsersCall, name: string): Promise<MySQLUser> {
   throw new CliError(`MySQLUser ${name} not found in namespace ${namespace}`, CLI_EXIT_CODES.absent);
 }
 
-const describeDeletedObjects = ({ metadata: { namespace, name }, spec }: MySQLUser): string =>
-  spec.deletionPolicy === "retain"
-    ? `MySQLUser ${namespace}/${name}, but not its MySQL account (deletionPolicy: retain)`
-    : `MySQLUser ${namespace}/${name} and its MySQL account`;
+/** Returns undefined if `name` is not a MySQLUser of that cluster, and so stands for an account in MySQL. */
+async function findUser(call: UsersCall, name: string, cluster?: string): Promise<MySQLUser | undefined> {
+  if (!/^[a-z0-9][a-z0-9.-]*$/.test(name)) return undefined;
+  const { api, namespace } = await call.connect();
+  const found = await api.get<MySQLUser>(buildUserRef({ name, namespace }));
+  return cluster === undefined || found?.spec.cluster === cluster ? found : undefined;
+}
+
+async function getUserCluster(call: UsersCall, user: MySQLUser): Promise<MySQLCluster> {
+  const [name, namespace] = [user.spec.cluster, getClusterNamespace(user)];
+  const { api } = await call.connect();
+  const found = await api.get<MySQLCluster>({
+    apiVersion: API_VERSION,
+    kind: MYSQLCLUSTER_KIND,
+    name,
+    namespace,
+  });
+  if (found) return found;
+  throw new CliError(`MySQLCluster ${name} not found in namespace ${namespace}`, CLI_EXIT_CODES.absent);
+}
+
+const describeUser = ({ metadata }: MySQLUser): string => `MySQLUser ${metadata.namespace}/${metadata.name}`;
+
+const dropsAccount = ({ spec: { deletionPolicy = "delete", ensure } }: MySQLUser): boolean =>
+  deletionPolicy === "delete" || ensure === "absent";
+
+function describePlannedDeletion(user: MySQLUser): string {
+  if (dropsAccount(user))
+    return `${describeUser(user)} and its MySQL account, which stays locked for as long as it defines views or stored programs`;
+  return user.spec.deletionPolicy === "lock"
+    ? `${describeUser(user)}, leaving its MySQL account locked (deletionPolicy: lock)`
+    : `${describeUser(user)}, but not its MySQL account (deletionPolicy: retain)`;
+}
+
+/** The status is gone with the resource, so only MySQL can tell whether the account was kept as a definer. */
+async function describeDeletion(call: UsersCall, user: MySQLUser): Promise<string[]> {
+  const unverified = [`Deleted ${describePlannedDeletion(user)}`];
+  if (!dropsAccount(user)) return unverified;
+  const { describeRemainingAccount } = await import("../users/remainingAccount");
+  try {
+    const remaining = await describeRemainingAccount(
+      call,
+      await getUserCluster(call, user),
+      getAccountName(user),
+    );
+    return remaining.length === 0
+      ? [`Deleted ${describeUser(user)} and its MySQL account`]
+      : [`Deleted ${describeUser(user)}`, ...remaining];
+  } catch {
+    // Deleting a user does not require access to the cluster's pods.
+    return unverified;
+  }
+}

@@ -1,4 +1,5 @@
 /** Runs mysql or mysqldump in the primary's pod, so that the user's machine needs no MySQL tools. */
+import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { decodeBackslashEscapes } from "../../../api/mysql/quote";
 import { parseMysqlClientError } from "../../../lib/sqlDump/client";
 import { decodeDefinition } from "../../../lib/sqlDump/expressionStrings";
@@ -8,7 +9,7 @@ import type { CommandInvocation } from "../framework/command";
 import { buildKubectlConnectionFlags } from "../framework/kubectl";
 import { createKubectlError, spawnKubectl } from "../framework/kubectlProcess";
 import { connectWithAccount, type ACCOUNT_FLAG } from "../sql/account";
-import { buildMysqlClientCommand, selectSqlSessionTarget } from "../sql/session";
+import { buildMysqlClientCommand, selectSqlSessionTarget, type SqlSessionAccount } from "../sql/session";
 import type { TransferProgress } from "./progress";
 
 export interface PodClient {
@@ -36,6 +37,13 @@ export interface TransferRequest {
 
 /** `kubectl exec` can hang if its input is left unread, so the script reports the exit code and reads the rest. */
 const WRAPPER = '"$@"; echo "client exit code $?" >&2; exec cat >/dev/null';
+/** The client would run the start of a truncated script, whereas `read` discards a line that lacks its end. */
+const LINE_WRAPPER = `while IFS= read -r line; do printf %b "$line"; done | { ${WRAPPER}; }`;
+const encodeAsLine = (data: string | Buffer): string =>
+  Buffer.from(data)
+    .toString("latin1")
+    .replace(/[^ -~]|\\/g, (byte) => `\\0${byte.charCodeAt(0).toString(8).padStart(3, "0")}`)
+    .concat("\n");
 const EXIT_REPORT = /client exit code (\d+)\n/;
 const MAX_PACKET_FLAG = "--max-allowed-packet=1G";
 
@@ -45,21 +53,45 @@ export async function connectToPrimary(
 ): Promise<PodClientStarter> {
   const { account, connectedCall } = await connectWithAccount(call);
   const cluster = await resolveClusterArgument(connectedCall, call.args[0]);
+  return createPrimaryClientStarter(connectedCall, cluster, { account, signal });
+}
+
+interface PrimaryClientOptions {
+  readonly account: SqlSessionAccount;
+  readonly signal: AbortSignal;
+  /** Each `send` reaches the client completely or not at all, even if kubectl is interrupted. */
+  readonly sendsWhole?: boolean;
+}
+
+export async function createPrimaryClientStarter(
+  call: Pick<CommandInvocation, "globalFlags" | "connect">,
+  cluster: MySQLCluster,
+  { account, signal, sendsWhole = false }: PrimaryClientOptions,
+): Promise<PodClientStarter> {
   if (cluster.status?.primary === undefined)
     throw new Error(
       `cluster ${cluster.metadata.name} has no primary; run "kubectl porpoise status" to see why`,
     );
   const target = selectSqlSessionTarget(cluster, { account });
-  const flags = await buildKubectlConnectionFlags(connectedCall);
+  const flags = await buildKubectlConnectionFlags(call);
   const exec = [
     ...["exec", ...flags, `--namespace=${cluster.metadata.namespace}`],
-    ...["--stdin", target.pod, "--container=mysql", "--", "sh", "-c", WRAPPER, "sh"],
+    ...[
+      "--stdin",
+      target.pod,
+      "--container=mysql",
+      "--",
+      "sh",
+      "-c",
+      sendsWhole ? LINE_WRAPPER : WRAPPER,
+      "sh",
+    ],
   ];
-  return (program, args) =>
-    startPodClient(
-      [...exec, ...buildMysqlClientCommand(target, [MAX_PACKET_FLAG, ...args], program)],
-      signal,
-    );
+  return async (program, args) => {
+    const command = buildMysqlClientCommand(target, [MAX_PACKET_FLAG, ...args], program);
+    const client = await startPodClient([...exec, ...command], signal);
+    return sendsWhole ? { ...client, send: (data) => client.send(encodeAsLine(data)) } : client;
+  };
 }
 
 async function startPodClient(args: readonly string[], signal: AbortSignal): Promise<PodClient> {
@@ -103,12 +135,12 @@ export class QueryClient {
   }
 
   /** Sends the SQL and a marker, without adding a line other than the one that ends them. */
-  async query(sql: string): Promise<ResultRow[]> {
+  async query(sql: string, decode = decodeCell): Promise<ResultRow[]> {
     this.sentLines += sql.split("\n").length;
     await this.client.send(`${sql}; SELECT '' AS '${END_OF_RESULT}';\n`);
     const table: string[][] = [];
     for (let line = await this.readLine(); line !== END_OF_RESULT; line = await this.readLine())
-      table.push(line.split("\t").map(decodeCell));
+      table.push(line.split("\t").map(decode));
     await this.readLine();
     const [names = [], ...rows] = table;
     return rows.map((row) =>

@@ -30,7 +30,7 @@ export interface TableName {
 const BEGIN_INSPECTION =
   "SET @porpoise_server_mode=@@sql_mode, sql_mode='', autocommit=1, wait_timeout=28800, sql_select_limit=18446744073709551615, sql_big_selects=1";
 /** Only an account with SYSTEM_USER may name another one as a definer. */
-const ACCOUNTS_QUERY =
+export const ACCOUNTS_QUERY =
   "SELECT CONCAT(user, '@', host) a, (user, host) NOT IN (SELECT user, host FROM mysql.global_grants WHERE priv = 'SYSTEM_USER') b FROM mysql.user";
 
 /** The query names its columns `a` and `b`. The client prints the name NULL like a missing value. */
@@ -85,7 +85,8 @@ export const PRIVILEGE_BY_KIND: Readonly<Record<string, string>> = {
   EVENT: "EVENT",
 };
 
-function buildPrivilegesQuery(db: string): string {
+/** Selects each privilege `a` that the account `b` may have in the quoted database. */
+export function buildPrivilegesQuery(db: string): string {
   const direct = [...new Set(Object.values(PRIVILEGE_BY_KIND))].map((name) => {
     const grants = [
       `db WHERE (${db} LIKE db OR ${db} = db) AND ${name}_priv = 'Y'`,

@@ -73,12 +73,15 @@ export function getUserCreationProgress({ metadata, status = {} }: MySQLUser): A
     : buildRunningProgress(phase, reason);
 }
 
+export const getReadyProblem = ({ status }: MySQLUser): string | undefined =>
+  status?.conditions?.find(({ type, status }) => type === "Ready" && status !== "True")?.message;
+
 /** Includes the Ready message only if it reports a problem. Otherwise it predates the deletion. */
-export function getUserDeletionProgress({ metadata, status }: MySQLUser): ActionProgress {
-  const problem = status?.conditions?.find(({ type, status }) => type === "Ready" && status !== "True");
+export function getUserDeletionProgress(user: MySQLUser): ActionProgress {
+  const { metadata } = user;
   return buildRunningProgress(
     `Deleting MySQLUser ${metadata.name}`,
-    metadata.deletionTimestamp === undefined ? undefined : problem?.message,
+    metadata.deletionTimestamp === undefined ? undefined : getReadyProblem(user),
   );
 }
 
