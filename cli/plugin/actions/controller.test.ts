@@ -87,7 +87,7 @@ describe("operations", () => {
   });
 });
 
-test("users create reports a ready account, or the error from MySQL", async () => {
+test("users create reports a ready account or the error from MySQL, and revoke-password its new password", async () => {
   const harness = new AccountsTestHarness();
   const cli = new CliTestHarness(undefined, undefined, harness.kube);
   cli.onSleep = async () => {
@@ -103,6 +103,11 @@ test("users create reports a ready account, or the error from MySQL", async () =
   expect((await cli.runCommand("users")).out).toMatch(
     /^api +api +shop +Ready +api-mysql +readWrite on orders/m,
   );
+  const { password: leaked } = harness.readSecret("api-mysql");
+  expect((await cli.runCommand("users", "revoke-password", "api")).out).toContain(
+    "api-mysql has the new password",
+  );
+  expect(harness.readSecret("api-mysql")["password"]).not.toBe(leaked);
   harness.agents.mysqlErrorsByOwner.set("retail/web", "MySQL has an account web already.");
   const refused = await cli.runCommand("users", "create", "web", "--database=orders");
   expect(refused.err).toContain("error: MySQL has an account web already.");
