@@ -31,7 +31,10 @@ export const linkCommand = defineCommand({
   args: [{ name: "CLUSTER", optional: true }],
   flags: {
     name: { type: "string", valueName: "NAME", defaultText: "CLUSTER-site", help: "Name of the Secret." },
-    restricted: { type: "boolean", help: "Has no effect: the Secret always has the restricted link account." },
+    restricted: {
+      type: "boolean",
+      help: "Has no effect: the Secret always has the restricted link account.",
+    },
   },
   examples: `
 # Copy the replication credentials of shop from the context east to the context west
