@@ -1,6 +1,7 @@
 /** Tests an in-place restore through its three stages: preparation, the data swap and the conclusion. */
 import { join } from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
+import { makePodsOlder } from "../../../test/kit/controller/olderPods";
 import { rejectField } from "../../../api/kinds/problem";
 import { createTestReconcilers } from "../../../test/kit/controller/reconcilers";
 import type { Pod } from "../../../lib/kube/objects";
@@ -219,14 +220,14 @@ describe("swapping in restored data", () => {
     expect(harness.describeBackup("nightly")).toMatch(/^Pending: Waiting for MySQLRestore back/);
   });
 
-  test("waits until every agent is recent enough to wait for the commit", async () => {
+  test("waits while a pod is from before the previous release", async () => {
     await prepareRestore();
     harness.openMembers("shop-1");
-    harness.agents.updateMember("shop-2", { safetyLevel: 2 });
+    makePodsOlder(harness);
     await harness.reconcileTimes(2);
     expect([harness.isClosed(), harness.describeRestore("back")]).toEqual([
       false,
-      expect.stringMatching(/^Preparing: Waiting for a newer agent on shop-2, .* spec.update.agent: now/),
+      expect.stringMatching(/^Preparing: Waiting for the pods from before Porpoise 0.6.0/),
     ]);
   });
 

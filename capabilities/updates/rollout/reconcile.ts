@@ -157,6 +157,12 @@ function describeRestartInProgress(restart: StepResult | undefined): string | un
   return restart.waitsFor ?? "the rolling restart to finish";
 }
 
+const findAgentUpdateBlocker = (context: ReconcileContext, restart?: StepResult): string | undefined =>
+  describeOlderPodsWait(context.observed.instances) ??
+  describeRestartInProgress(restart) ??
+  findWait(context, "memberChange") ??
+  describePendingDisruption(context);
+
 async function updateNextAgent(
   context: ReconcileContext,
   restart: StepResult | undefined,
@@ -174,11 +180,7 @@ async function updateNextAgent(
     windowWait: maintenance?.windows?.length
       ? describeMaintenanceWindowWait(cluster, context.now)
       : undefined,
-    pendingDisruption:
-      describeOlderPodsWait(observed.instances) ??
-      describeRestartInProgress(restart) ??
-      findWait(context, "memberChange") ??
-      describePendingDisruption(context),
+    pendingDisruption: findAgentUpdateBlocker(context, restart),
     sentAtByPod: bundleSentAtByPod,
     now,
   });
