@@ -1,7 +1,13 @@
 /** Selects the general log entries to audit: logins, logouts and statements that change more than rows. */
 import { MAX_LOG_ENTRY_LENGTH, type QueryLogEntry } from "./entry";
 
-const SESSION_COMMANDS: ReadonlySet<string> = new Set(["Connect", "Quit", "Change user", "Shutdown"]);
+const SESSION_COMMANDS: ReadonlySet<string> = new Set([
+  "Connect",
+  "Login",
+  "Quit",
+  "Change user",
+  "Shutdown",
+]);
 const STATEMENT_COMMANDS: ReadonlySet<string> = new Set(["Query", "Execute"]);
 
 const AUDITED_STATEMENT =

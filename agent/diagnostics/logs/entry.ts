@@ -16,6 +16,8 @@ export interface QueryLogEntry {
    * set when it is uncertain which account the session belongs to.
    */
   readonly mayBeContinuation: boolean;
+  /** On a login attempt, and on the `Login` entry that the agent adds for it (loginOutcomes.ts). */
+  readonly outcome?: "attempted" | "succeeded" | "failed";
   readonly slowQueryStats?: {
     readonly seconds: number;
     readonly lockSeconds: number;

@@ -12,6 +12,7 @@ export interface QueryLogLine {
   readonly host?: string;
   readonly database?: string;
   readonly command?: string;
+  readonly outcome?: QueryLogEntry["outcome"];
   readonly seconds?: number;
   readonly lockSeconds?: number;
   readonly rowsSent?: number;
@@ -56,6 +57,7 @@ export function buildQueryLogLine(
     ...(host !== undefined && { host }),
     ...(database !== undefined && { database }),
     ...(slowQueryStats === undefined ? { command } : slowQueryStats),
+    ...(entry.outcome && { outcome: entry.outcome }),
     ...(digest !== undefined && { digest: digest.digest }),
     ...(isStatementEntry(entry)
       ? { statement: truncate(statement) }

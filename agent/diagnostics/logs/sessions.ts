@@ -43,7 +43,7 @@ async function readServerState({ runBatch }: SqlBatchRunner): Promise<ServerStat
   return { startedAtMs: Number(status?.["started"]) * 1_000, processList };
 }
 
-const isLogin = ({ command, text }: QueryLogEntry): boolean =>
+export const isLoginAttempt = ({ command, text }: QueryLogEntry): boolean =>
   (command === "Connect" || command === "Change user") && LOGIN.test(text);
 
 export class GeneralLogSessionTracker {
@@ -69,7 +69,7 @@ export class GeneralLogSessionTracker {
 
   /** Adds user and host. `isCaughtUp`: these entries reach the end of the log. Never rejects. */
   async addAccounts(entries: readonly QueryLogEntry[], isCaughtUp: boolean): Promise<QueryLogEntry[]> {
-    const connected = entries.some(isLogin) ? await this.readProcessList() : undefined;
+    const connected = entries.some(isLoginAttempt) ? await this.readProcessList() : undefined;
     const attributed = entries.map((entry) => {
       this.applyPendingStart(entry);
       return this.attributeEntry(entry, this.pendingStart ? undefined : connected?.get(entry.thread));
@@ -102,7 +102,7 @@ export class GeneralLogSessionTracker {
   }
 
   private attributeEntry(entry: QueryLogEntry, listed: Client | undefined): QueryLogEntry {
-    const [, user, host = ""] = (isLogin(entry) && LOGIN.exec(entry.text)) || [];
+    const [, user, host = ""] = (isLoginAttempt(entry) && LOGIN.exec(entry.text)) || [];
     if (user !== undefined) {
       this.endedSessions.delete(entry.thread);
       this.sessions.set(entry.thread, applyLogin(this.sessions.get(entry.thread), { user, host }, listed));

@@ -23,6 +23,7 @@ import {
 import { QueryLogFollower } from "./follower";
 import { GeneralLogParser } from "./generalLog";
 import { GeneralLogSessionTracker } from "./sessions";
+import { LoginOutcomeTracker } from "./loginOutcomes";
 import { SlowLogParser } from "./slowLog";
 import { FileTailer, type FileReadPosition } from "./tail";
 import { buildQueryLogNotice, printQueryLogEntries, type QueryLogPrinterDependencies } from "./filter";
@@ -56,6 +57,7 @@ interface PrintedLog {
   readonly follower: QueryLogFollower;
   /** Only for the general log: the slow log names the account in each entry. */
   readonly sessions: GeneralLogSessionTracker | undefined;
+  readonly logins: LoginOutcomeTracker | undefined;
 }
 
 export class QueryLogWatcher {
@@ -129,10 +131,11 @@ export class QueryLogWatcher {
   }
 
   private async print(kind: QueryLogKind, path: string, settings: LogOutputSettings): Promise<void> {
-    const { follower, sessions } = await this.follow(kind, path);
+    const { follower, sessions, logins } = await this.follow(kind, path);
     const before = follower.position;
     const found = await follower.read();
-    const entries = (await sessions?.addAccounts(found, follower.isCaughtUp)) ?? found;
+    const attributed = (await sessions?.addAccounts(found, follower.isCaughtUp)) ?? found;
+    const entries = (await logins?.addOutcomes(attributed, follower.isCaughtUp)) ?? attributed;
     const { maxEntries } = this.limits;
     await printQueryLogEntries(this.dependencies, { kind, entries, settings, maxEntries });
     const { position } = follower;
@@ -153,7 +156,8 @@ export class QueryLogWatcher {
     const follower = new QueryLogFollower(new FileTailer(path, this.positions[path]), reader);
     const sessions =
       kind === "general" ? await GeneralLogSessionTracker.open(this.dependencies.mysqld) : undefined;
-    const created = { path, follower, sessions };
+    const logins = sessions && new LoginOutcomeTracker(this.dependencies.mysqld);
+    const created = { path, follower, sessions, logins };
     this.printedLogs.set(kind, created);
     return created;
   }

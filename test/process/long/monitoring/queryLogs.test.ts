@@ -4,6 +4,7 @@
 import { existsSync, mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { Connection, ConnectionOptions } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { QueryLogLine } from "../../../../agent/diagnostics/logs/logLine";
 import { QueryLogWatcher } from "../../../../agent/diagnostics/logs/watch";
@@ -12,6 +13,7 @@ import type { LogOutputSettings } from "../../../../api/wire/intent";
 import { waitUntil } from "../../../kit/waits";
 import { startFirstTerm } from "../../../kit/lab/firstTerm";
 import { MysqldLab, LAB_SECRETS, type LabMember } from "../../../kit/lab/mysqldLab";
+import { openConnection } from "../../../kit/process/query";
 import { runAndClose } from "../../../kit/loopback/sessions";
 
 let lab: MysqldLab;
@@ -102,6 +104,76 @@ test("audits logins, rejected logins and changes, but not the agent's activity",
   const own = await a.mysql.listOwnUsers();
   expect(audited.filter(({ user = "" }) => own.includes(user))).toEqual([]);
   expect(audited.find(({ statement = "" }) => /CREATE SCHEMA/i.test(statement))?.user).toBe("root");
+});
+
+interface LoginCase {
+  readonly user: string;
+  readonly clause?: string;
+  readonly setting?: readonly [string, string];
+  readonly login?: ConnectionOptions;
+  readonly errno?: number;
+}
+
+test.for<LoginCase>([
+  { user: "quits" },
+  { user: "stays" },
+  { user: "drops" },
+  { user: "initialised", setting: ["init_connect", "'DO 1'"] },
+  { user: "wrong_password", login: { password: "wrong" }, errno: 1045 },
+  { user: "locked", clause: "ACCOUNT LOCK", errno: 3118 },
+  { user: "expired", clause: "PASSWORD EXPIRE", errno: 1862 },
+  {
+    user: "blocked",
+    clause: "FAILED_LOGIN_ATTEMPTS 1 PASSWORD_LOCK_TIME 1",
+    login: { password: "wrong" },
+    errno: 3955,
+  },
+  { user: "no_certificate", clause: "REQUIRE X509", errno: 1045 },
+  { user: "over_limit", clause: "WITH MAX_USER_CONNECTIONS 1", errno: 1226 },
+  { user: "unknown_database", login: { database: "absent" }, errno: 1049 },
+  { user: "denied_database", login: { database: "mysql" }, errno: 1044 },
+  { user: "offline", setting: ["offline_mode", "ON"], errno: 3032 },
+  { user: "init_statement", setting: ["init_connect", "'SELECT * FROM absent.t'"], errno: 1184 },
+  { user: "init_routine", setting: ["init_connect", "'CALL audited.refuse()'"], errno: 1184 },
+])("audits the outcome of the login $user", async ({ user, clause = "", setting, login, errno }) => {
+  await a.sql("DROP PROCEDURE IF EXISTS audited.refuse");
+  await a.sql("CREATE PROCEDURE audited.refuse() BEGIN DO 2; SIGNAL SQLSTATE '45000'; END");
+  await a.sql(`CREATE USER ${user} IDENTIFIED BY 'pw' ${clause}`);
+  await a.sql(`GRANT ALL ON absent.* TO ${user}`);
+  await a.sql(`GRANT EXECUTE ON audited.* TO ${user}`);
+  const open = () =>
+    openConnection({
+      host: a.host,
+      port: a.port,
+      ssl: { rejectUnauthorized: false },
+      user,
+      password: "pw",
+      ...login,
+    });
+  const first = user === "over_limit" ? await open() : undefined;
+  if (setting) await a.sql(`SET GLOBAL ${setting[0]} = ${setting[1]}`);
+  let client: Connection | undefined;
+  const logIn = async (): Promise<undefined> => {
+    client = await open();
+    if (user !== "stays") await client.query("SELECT 1");
+    if (user === "quits") await client.end();
+    else if (user !== "stays") client.destroy();
+  };
+  const refusal = await logIn().catch((error: { errno: number }) => error.errno);
+  const isOutcome = (line: QueryLogLine) =>
+    line.command === "Login" && line.user === user && line.thread !== first?.threadId;
+  const line = await waitForLogLine("the outcome", isOutcome).finally(async () => {
+    for (const connection of [first, client]) connection?.destroy();
+    if (setting) await a.sql(`SET GLOBAL ${setting[0]} = DEFAULT`);
+  });
+  expect([refusal, line.log, line.outcome]).toEqual([
+    errno,
+    "audit",
+    errno === undefined ? "succeeded" : "failed",
+  ]);
+  expect(
+    printed.filter(({ thread, outcome }) => thread === line.thread && outcome).map(({ outcome }) => outcome),
+  ).toEqual(["attempted", line.outcome]);
 });
 
 test("a session that imitates Porpoise's login in a string is still audited under its own name", async () => {
