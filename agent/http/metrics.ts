@@ -234,12 +234,11 @@ function addExternalAcknowledgers(registry: Registry, source: AgentMetricsSource
   new Gauge({
     name: "porpoise_external_acknowledger",
     help: "1 for each external semi-synchronous replica that was disconnected in the last hour",
-    labelNames: ["account", "address"],
+    labelNames: ["address"],
     registers: [registry],
     collect() {
       this.reset();
-      for (const { user, host } of source.status().externalAcknowledgers ?? [])
-        this.set({ account: user, address: host }, 1);
+      for (const { host } of source.status().externalAcknowledgers ?? []) this.set({ address: host }, 1);
     },
   });
 }

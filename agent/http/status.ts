@@ -113,15 +113,63 @@ export function buildMemberStatus(input: MemberStatusInput): MemberStatus {
   };
 }
 
+/** These fields hold only numbers, enumerations, GTIDs, digests of public data, and the names and IDs of members. */
+const PUBLIC_FIELDS = [
+  "name",
+  "memberId",
+  "agentVersion",
+  "mysqlVersion",
+  "generation",
+  "epoch",
+  "clusterId",
+  "formerClusterIds",
+  "pendingClusterId",
+  "revokedClusterIds",
+  "role",
+  "term",
+  "leader",
+  "configuration",
+  "peers",
+  "quorum",
+  "group",
+  "secondZone",
+  "lossy",
+  "ready",
+  "closed",
+  "mysqld",
+  "clone",
+  "ports",
+  "certificates",
+  "serverUuid",
+  "executed",
+  "received",
+  "purged",
+  "errant",
+  "lagMs",
+  "delayMs",
+  "lastFailover",
+  "lastWritable",
+  "disk",
+  "load",
+  "pid",
+  "rssBytes",
+  "mysqldBytes",
+] as const satisfies readonly (keyof MemberStatus)[];
+
 /**
- * Removes the key fingerprint for the unauthenticated port, because it would allow guessing passphrases
- * offline. The names of accounts and tables are removed too.
+ * Selects what the unauthenticated port serves. Free text is omitted, because it may quote an account, a table or
+ * MySQL. The result must still be a valid MemberStatus, which backup Jobs parse.
  */
-export const redactMemberStatus = ({ keyring, lastEnd, ...status }: MemberStatus): MemberStatus => ({
-  ...status,
-  ...(keyring && { keyring: { ...keyring, closedBy: undefined, hasSuspectKey: undefined } }),
-  ...(lastEnd && { lastEnd: { ...lastEnd, suspect: undefined } }),
-});
+export function redactMemberStatus(status: MemberStatus): MemberStatus {
+  const fields = Object.fromEntries(PUBLIC_FIELDS.map((field) => [field, status[field]]));
+  const { writeProbe, bundle } = status;
+  return {
+    ...(fields as Pick<MemberStatus, (typeof PUBLIC_FIELDS)[number]>),
+    phase: "",
+    writeProbe: writeProbe && { latencyMs: writeProbe.latencyMs },
+    bundle: bundle && { sha256: bundle.sha256 },
+  };
+}
 
 function buildPortStatus({ membersPort, sourcePort, readOnly }: MysqldSnapshot): MemberStatus["ports"] {
   if (membersPort === undefined) return undefined;

@@ -167,13 +167,13 @@ groups:
           page: docs/troubleshooting.md#symptoms
           runbook_url: docs/runbooks.md#porpoisediverged
       - alert: PorpoiseExternalAcknowledger
-        expr: max by (namespace, cluster, mysql_cluster, account, address) (porpoise_external_acknowledger) == 1
+        expr: max by (namespace, cluster, mysql_cluster, address) (porpoise_external_acknowledger) == 1
         for: 0m
         labels:
           severity: critical
         annotations:
           title: External semi-synchronous replica
-          summary: Account {{ $labels.account }} connected to {{ $labels.namespace }}/{{ $labels.mysql_cluster }} from {{ $labels.address }} as a semi-synchronous replica and was disconnected.
+          summary: A client connected to {{ $labels.namespace }}/{{ $labels.mysql_cluster }} from {{ $labels.address }} as a semi-synchronous replica and was disconnected.
           description: Set rpl_semi_sync_replica_enabled=OFF on that replica, then run START REPLICA there.
           page: docs/failover.md#external-replicas-and-cdc-clients
           runbook_url: docs/runbooks.md#porpoiseexternalacknowledger

@@ -1,17 +1,17 @@
 /** Helpers that change a cluster's membership and wait until the status and the primary confirm it. */
 import {
+  readAgentCredentials,
   readCluster,
   readClusterEvents,
   readMemberStatuses,
   readInstancePods,
-  readSecret,
   type ClusterRef,
 } from "../../kit/cluster/read";
 import { findWritablePrimary } from "../../kit/cluster/snapshot";
 import { waitFor } from "../../kit/waits";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { buildInstanceHostname, getInstanceName, resourceNames } from "../../../api/kinds/names";
-import { HttpAgentClient, type AgentTlsCredentials } from "../../../lib/agentClient/client";
+import { HttpAgentClient } from "../../../lib/agentClient/client";
 import { kubectl } from "../../../sandbox/kube";
 import { HEALTHY_TIMEOUT_MS } from "./sharedCluster";
 
@@ -39,15 +39,6 @@ export async function readPrimaryStatus(ref: ClusterRef): Promise<MemberStatus> 
 /** Returns the voters in a member's Raft configuration. */
 export const listVoterNames = ({ configuration }: MemberStatus): string[] =>
   (configuration?.voters ?? []).map(getInstanceName).sort();
-
-async function readAgentCredentials({ namespace, name }: ClusterRef): Promise<AgentTlsCredentials> {
-  const secret = await readSecret(namespace, resourceNames.agentSecret(name));
-  return {
-    certificate: secret["tls.crt"] ?? "",
-    key: secret["tls.key"] ?? "",
-    authority: secret["ca.crt"] ?? "",
-  };
-}
 
 /**
  * Requests a switchover as the controller does. Retries for two minutes, then throws with the primary's

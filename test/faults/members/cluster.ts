@@ -151,6 +151,7 @@ export class FaultTestCluster {
         ...(this.isGroup && { [POD_ENV.topology]: "group" }),
         ...buildPodEnvironment(this, { ordinal, role, mysqldCommand: this.mysqlPackage.command }),
       },
+      controllerClient: createControllerClient(MEMBER_POD_PORTS.agent, this.certificates),
       onUnexpectedExit: (reason) => {
         this.unexpectedExits.push(`PID 1 of ${name} exited unexpectedly: ${reason}`);
         this.members[ordinal]?.start();

@@ -16,6 +16,7 @@ import { rm } from "node:fs/promises";
 import * as http from "node:http";
 import { join } from "node:path";
 import type { Connection } from "mysql2/promise";
+import type { HttpsClient } from "../../../agent/runtime/httpsClient";
 import { AGENT_PORT, AGENT_HEALTH_PORT, MYSQL_PORT } from "../../../api/wire/agent";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import type { MysqlPodProcess } from "../../../sandbox/faults";
@@ -30,7 +31,7 @@ import {
   readProcessArguments,
 } from "../../kit/faults/processes";
 import { PreloadShimControl } from "./shim";
-import { APPLICATION_LOGIN, getAgentLogin } from "../../kit/process/podSetup";
+import { APPLICATION_LOGIN, getAgentLogin, requestMemberStatus } from "../../kit/process/podSetup";
 import { openConnection } from "../../kit/process/query";
 import { runHostCommand } from "../../../scripts/lib/run";
 
@@ -51,6 +52,7 @@ export interface FaultTestMemberOptions {
   /** The image's Node.js binary and the supervisor bundle. */
   readonly command: readonly string[];
   readonly env: Readonly<Record<string, string>>;
+  readonly controllerClient: HttpsClient;
   /** Called when PID 1 exits without a request from the harness. */
   readonly onUnexpectedExit: (reason: string) => void;
 }
@@ -201,9 +203,7 @@ export class FaultTestMember {
 
   /** Returns the agent's status. Throws if the agent does not respond in time. */
   async status(timeoutMs = 700): Promise<MemberStatus> {
-    const { status, body } = await get(this.host, "/status", timeoutMs);
-    if (status !== 200) throw new Error(`${this.name} returned HTTP ${status}`);
-    return JSON.parse(body) as MemberStatus;
+    return requestMemberStatus(this.options.controllerClient, this.host, timeoutMs);
   }
 
   /** Whether a proxy would send the primary's clients here. */

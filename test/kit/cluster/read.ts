@@ -1,9 +1,10 @@
-/** Reads a sandbox cluster as an administrator could: from the API server and the agents' plain HTTP port. */
+/** Reads a sandbox cluster as an administrator could: from the API server and the agents. */
 import { type V1Endpoint, KubeConfig } from "@kubernetes/client-node";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { ANNOTATION, LABEL } from "../../../api/kinds/labels";
 import { MYSQLCLUSTER_KIND, type MySQLCluster } from "../../../api/kinds/mysqlcluster";
-import { API_VERSION, resourceNames } from "../../../api/kinds/names";
+import { API_VERSION, buildInstanceHostname, resourceNames } from "../../../api/kinds/names";
+import { HttpAgentClient, type AgentTlsCredentials } from "../../../lib/agentClient/client";
 import { HttpKubeClient } from "../../../lib/kube/client";
 import type { KubeObject } from "../../../lib/kube/objects";
 import { getKubectlTarget } from "../../../sandbox/kube";
@@ -77,9 +78,43 @@ function toPodSnapshot({ metadata, spec, status }: Pod): InstancePodSnapshot {
   };
 }
 
-/** Returns undefined if the agent does not respond in time. */
-export const readMemberStatus = (ip: string, timeoutMs = 2000): Promise<MemberStatus | undefined> =>
-  getClientHost().fetchAgentStatus(ip, timeoutMs);
+/**
+ * Returns undefined if the agent does not respond in time, and only the public fields if a fault keeps the test from
+ * the agent's credentials or its TLS port.
+ */
+export async function readMemberStatus(ip: string, timeoutMs = 2000): Promise<MemberStatus | undefined> {
+  const publicStatus = await getClientHost().fetchAgentStatus(ip, timeoutMs);
+  if (publicStatus === undefined) return undefined;
+  const read = async (): Promise<MemberStatus> => {
+    const { address, credentials } = agentsByIp.get(ip) ?? (await findAgent(ip));
+    agentsByIp.set(ip, { address, credentials });
+    return agents.status(address, credentials);
+  };
+  return awaitWithTimeout(timeoutMs, read()).catch(() => {
+    agentsByIp.delete(ip);
+    return publicStatus;
+  });
+}
+
+const agents = new HttpAgentClient();
+const agentsByIp = new Map<string, Awaited<ReturnType<typeof findAgent>>>();
+
+async function findAgent(ip: string) {
+  const labels = { [LABEL.component]: "instance" };
+  const pods = await getSandboxKubeClient().list<Pod>({ apiVersion: "v1", kind: "Pod", labels });
+  const { namespace = "", labels: own = {} } =
+    pods.find(({ status }) => status?.podIP === ip)?.metadata ?? {};
+  const name = own[LABEL.cluster] ?? "";
+  const host = buildInstanceHostname(name, own[LABEL.member] ?? "", namespace);
+  return { address: { ip, host }, credentials: await readAgentCredentials({ namespace, name }) };
+}
+
+export async function readAgentCredentials({ namespace, name }: ClusterRef): Promise<AgentTlsCredentials> {
+  const ref = { apiVersion: "v1", kind: "Secret", namespace, name: resourceNames.agentSecret(name) };
+  const { data = {} } = (await getSandboxKubeClient().get<Secret>(ref)) ?? {};
+  const read = (key: string): string => Buffer.from(data[key] ?? "", "base64").toString();
+  return { certificate: read("tls.crt"), key: read("tls.key"), authority: read("ca.crt") };
+}
 
 interface Slice extends KubeObject {
   readonly endpoints?: readonly V1Endpoint[] | null;

@@ -155,7 +155,7 @@ export const ALERT_SCENARIOS: Readonly<Record<string, AlertScenario>> = {
   PorpoiseDiverged: { series: { [`porpoise_diverged${formatLabels(1)}`]: "0x10 1x100" }, firingAfter: "8m" },
   PorpoiseExternalAcknowledger: {
     series: {
-      [`porpoise_external_acknowledger${formatLabels(0, ',account="cdc",address="10.0.0.9"')}`]: "_x10 1x100",
+      [`porpoise_external_acknowledger${formatLabels(0, ',address="10.0.0.9"')}`]: "_x10 1x100",
     },
     firingAfter: "8m",
   },

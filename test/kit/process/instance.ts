@@ -16,6 +16,7 @@ import {
   APPLICATION_LOGIN,
   buildPodEnvironment,
   getAgentLogin,
+  requestMemberStatus,
   TEST_MYSQL_ACCOUNTS,
   type createControllerClient,
   type EmulatedCluster,
@@ -55,6 +56,7 @@ export class LoopbackInstance {
   supervisor: ChildProcess | undefined;
   /** Overrides the mysqld command from the next start, to simulate an image change. */
   mysqldCommand: string | undefined;
+  private statusClient: ReturnType<typeof createControllerClient> | undefined;
 
   constructor(
     private readonly cluster: InstanceClusterContext,
@@ -120,7 +122,18 @@ export class LoopbackInstance {
     await this.start();
   }
 
+  /** Returns only the public fields while the agent rejects the controller's certificate. */
   async status(): Promise<MemberStatus> {
+    this.statusClient ??= this.cluster.client();
+    return requestMemberStatus(this.statusClient, this.host, 5_000).catch((error: unknown) => {
+      this.statusClient?.close();
+      this.statusClient = undefined;
+      if (!/certificate|alert|HTTP 403/i.test(String(error))) throw error;
+      return this.publicStatus();
+    });
+  }
+
+  async publicStatus(): Promise<MemberStatus> {
     return (await (await this.fetchHealthPath("/status")).json()) as MemberStatus;
   }
 

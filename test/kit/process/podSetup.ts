@@ -7,8 +7,10 @@ import { join } from "node:path";
 import { watchCertificates, type CertificateSource } from "../../../agent/peers";
 import { createPeerClient } from "../../../agent/peers/client";
 import { AGENT_OVERRIDE_ENV } from "../../../agent/runtime/env";
+import type { HttpsClient } from "../../../agent/runtime/httpsClient";
 import { silentLog } from "../../../agent/runtime/log";
 import type { ClusterIntent, DesiredMemberRole } from "../../../api/wire/intent";
+import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { POD_ENV } from "../../../api/wire/paths";
 import { getAgentCertificateName } from "../../../capabilities/tls/names";
 import { createTestCa, writeCertificates, type TestCertificateAuthority } from "../certificates";
@@ -64,6 +66,17 @@ export async function writeUserMyCnf(
 /** Creates a client that authenticates with the agents' certificate, as the controller does. */
 export const createControllerClient = (port: number, certificates: CertificateSource) =>
   createPeerClient({ port, certificates, subjectAltNames: [getAgentCertificateName(TEST_CLUSTER_NAME)] });
+
+/** Reads the status that the controller sees. @throws Error if the agent does not return it in time */
+export async function requestMemberStatus(
+  client: HttpsClient,
+  host: string,
+  timeoutMs: number,
+): Promise<MemberStatus> {
+  const { status, body } = await client.request(host, { method: "GET", path: "/v1/status", timeoutMs });
+  if (status !== 200) throw new Error(`${host} returned HTTP ${status}`);
+  return JSON.parse(body) as MemberStatus;
+}
 
 export interface EmulatedCluster {
   /** Defaults to `TEST_CLUSTER_NAME`. */

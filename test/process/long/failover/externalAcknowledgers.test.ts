@@ -150,7 +150,7 @@ describe.each(["ON", "OFF"])("performance_schema=%s", (performanceSchema) => {
     expect(await commitsWithoutVoters(1_500)).toBe(false);
     expect(await reportedUsers()).toEqual(["cdc"]);
     const metrics = await (await fetch(`http://${primary.host}:${LOOPBACK_PORTS.health}/metrics`)).text();
-    expect(metrics).toMatch(/^porpoise_external_acknowledger\{account="cdc",address="127\.[\d.]+"\} 1$/m);
+    expect(metrics).toMatch(/^porpoise_external_acknowledger\{address="127\.[\d.]+"\} 1$/m);
     await waitUntilAccepted(cdc);
     expect(cdc.streams, "a CDC client with the same account and address").toHaveLength(connections);
   });
