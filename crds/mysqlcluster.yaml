@@ -514,7 +514,7 @@ spec:
                   description: >-
                     ConfigMaps and Secrets that contain option files in my.cnf format. Their [mysqld] options apply
                     unless config overrides them, and later files override earlier ones. Changes are applied
-                    automatically. status.effective shows all options in effect, including those from Secrets.
+                    automatically. status.effective shows all options in effect, and hides values from Secrets.
                   x-kubernetes-list-type: atomic
                   items:
                     type: object

@@ -1328,7 +1328,7 @@ export interface MySQLClusterSpec {
   readonly storage?: MySQLClusterSpecStorage;
   /** MySQL server options (the [mysqld] section), such as max_connections: 800. true means ON, false means OFF, and a percentage such as 70% is relative to the container's memory. Dynamic options are applied without a restart. Options that replication and failover depend on are managed by Porpoise and cannot be set. */
   readonly config?: Readonly<Record<string, string | number | boolean>>;
-  /** ConfigMaps and Secrets that contain option files in my.cnf format. Their [mysqld] options apply unless config overrides them, and later files override earlier ones. Changes are applied automatically. status.effective shows all options in effect, including those from Secrets. */
+  /** ConfigMaps and Secrets that contain option files in my.cnf format. Their [mysqld] options apply unless config overrides them, and later files override earlier ones. Changes are applied automatically. status.effective shows all options in effect, and hides values from Secrets. */
   readonly configFrom?: readonly MySQLClusterSpecConfigFromItem[];
   /** Failure detection and failover settings. */
   readonly failover?: MySQLClusterSpecFailover;

@@ -47,6 +47,8 @@ export const resourceNames = {
   /** cert-manager's Certificate for MySQL's port, and the Secret that it fills. */
   issued: (c: string): string => `${c}-issued`,
   configMap: (c: string): string => `${c}-config`,
+  /** Replaces the ConfigMap in the pods of a cluster that reads options from a Secret. */
+  configSecret: (c: string): string => `${c}-generated-config`,
   /** Deployment of the pod that archives binary logs. */
   archive: (c: string): string => `${c}-archive`,
   /** The Deployment, Service and Secret of the replication link to the source cluster. */

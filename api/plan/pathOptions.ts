@@ -5,6 +5,8 @@ import { toBareOptionName } from "../mysql/options";
 
 const PATH_OPTION = /^(secure_file_priv|(slow_query|general)_log_file|innodb_temp_tablespaces_dir)$|tmpdir$/;
 
+export const isPathOption = (bareName: string): boolean => PATH_OPTION.test(bareName);
+
 /** Returns the problem and its remedy, to be printed after the option's name. */
 export function describeOptionPathProblem(
   key: string,
@@ -12,7 +14,7 @@ export function describeOptionPathProblem(
   { pod, storage, overrides = [] }: Pick<MySQLClusterSpec, "pod" | "storage" | "overrides">,
 ): string | undefined {
   const name = toBareOptionName(key);
-  if (!PATH_OPTION.test(name)) return undefined;
+  if (!isPathOption(name)) return undefined;
   const paths = String(value)
     .split(":")
     .filter((path) => path.startsWith("/"));

@@ -158,7 +158,11 @@ export class DynamicOptionManager {
       ...(isPending && { pending: true }),
     };
     if (!isPending && Object.keys(refused).length === 0) return;
-    server.options.log("failed to set some MySQL options", { refused, unanswered });
+    // MySQL's errors quote the values, which may come from a Secret. The cluster's status has the reasons.
+    server.options.log("failed to set some MySQL options", {
+      refused: Object.keys(refused),
+      unanswered: Object.keys(unanswered),
+    });
     this.scheduleRetry(isPending ? UNANSWERED_RETRY_MS : REFUSED_RETRY_MS);
   }
 

@@ -10,11 +10,14 @@ import {
   type DefaultedMySQLClusterSpec,
   type MySQLCluster,
 } from "../../../api/kinds/mysqlcluster";
+import type { SecretOptions } from "./options/secretOptions";
 
 export interface DefaultedCluster extends MySQLCluster {
   readonly spec: DefaultedMySQLClusterSpec & Pick<MysqlOptionSources, "fileOptions">;
   /** Notes on the option files of `spec.configFrom`. Absent if there are no such files. */
   readonly optionFileReport?: OptionFileReport;
+  /** Absent unless `spec.configFrom` names a Secret. */
+  readonly secretOptions?: SecretOptions;
   /** The spec as the user wrote it, while `spec` holds back its major upgrade (loop/heldUpgrade.ts). */
   readonly pendingUpgradeSpec?: DefaultedCluster["spec"];
 }

@@ -1,4 +1,5 @@
 /** Polls every agent for its status, and sends the intent to those that have an older one. */
+import { hideSecretOptionsInStatus } from "../../core/cluster/options/secretOptions";
 import { readForcedDemotion } from "../../../api/kinds/deposed";
 import { getReplicaClusterDelayMs } from "../../../api/kinds/siteDelay";
 import { namesClusterId, type ClusterIntent } from "../../../api/wire/intent";
@@ -76,7 +77,10 @@ async function observeMember(
   const { uid = "" } = instance.pod ?? {};
   const address = getAgentAddress(context, instance);
   if (address === undefined) return undefined;
-  const fetchStatus = (): Promise<MemberStatus> => agents.status(address, credentials);
+  const fetchStatus = (): Promise<MemberStatus> =>
+    agents
+      .status(address, credentials)
+      .then((status) => hideSecretOptionsInStatus(status, context.cluster.secretOptions));
   // Retries once, because one timeout on a busy node means little. A dead agent refuses both attempts
   // immediately.
   const member = await fetchStatus()

@@ -271,7 +271,16 @@ function buildVolumes({ cluster, member, options }: MemberPodInput): PodVolumes[
   return [
     buildMysqldVolumes(buildDataVolumeMount(cluster), buildTmpVolumeSource(options)),
     mountReadOnly(
-      { name: "config", configMap: { name: resourceNames.configMap(clusterName), ...items } },
+      cluster.secretOptions
+        ? {
+            name: "config",
+            secret: {
+              secretName: resourceNames.configSecret(clusterName),
+              defaultMode: SECRET_FILE_MODE,
+              ...items,
+            },
+          }
+        : { name: "config", configMap: { name: resourceNames.configMap(clusterName), ...items } },
       POD_PATHS.config,
     ),
     mountReadOnly(buildSecretVolume("tls", resourceNames.tlsSecret(clusterName)), POD_PATHS.tls),

@@ -4,6 +4,10 @@ import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
 import { reviewClusterChange, validateCluster } from "../../../webhooks/mysqlcluster/validate";
 import { formatAdmissionDenial } from "../../../api/kinds/problem";
+import type { MemberStatus } from "../../../api/wire/memberStatus";
+import type { Secret } from "../../../lib/kube/objects";
+import { hideSecretOptionsInStatus } from "../../core/cluster/options/secretOptions";
+import type { ConfigMap } from "./reconcile";
 
 const SPEC: MySQLClusterSpec = {
   configFrom: [{ configMap: "tuning" }, { secret: "more", key: "my.cnf" }],
@@ -35,11 +39,11 @@ async function ready(): Promise<void> {
 test("later option files override earlier ones, and spec.config overrides all files", async () => {
   await ready();
   expect(effective()).toMatchObject({
-    max_connections: "400",
+    max_connections: "<secret>",
     wait_timeout: "60",
     innodb_page_cleaners: "2",
-    sort_buffer_size: "1M",
   });
+  expect([readSentOption("max_connections"), readSentOption("sort_buffer_size")]).toEqual(["400", "1048576"]);
   expect(harness.condition("ConfigApplied")).toMatchObject({ status: "True" });
 });
 
@@ -63,7 +67,7 @@ test("invalid lines of an option file are ignored and reported, and the other li
   });
   putOptionSecret("general_log=1");
   await harness.createReadyCluster(SPEC);
-  expect(effective()).toMatchObject({ sql_mode: "ANSI", general_log: "1", max_connections: "100" });
+  expect(effective()).toMatchObject({ sql_mode: "ANSI", general_log: "<secret>", max_connections: "100" });
   expect(harness.condition("ConfigApplied")).toEqual({
     status: "False",
     reason: "Rejected",
@@ -120,7 +124,8 @@ test("a new cluster waits for a missing option file, and a running cluster keeps
   await ready();
   harness.kube.objects.delete("ConfigMap retail/tuning");
   await harness.reconcileTimes(3);
-  expect(effective()).toMatchObject({ max_connections: "400", innodb_page_cleaners: "2" });
+  expect(effective()).toMatchObject({ max_connections: "<secret>", innodb_page_cleaners: "2" });
+  expect(readSentOption("max_connections")).toBe("400");
   expect(harness.listDeleteCalls("Pod")).toEqual([]);
   expect(harness.condition("ConfigApplied")).toMatchObject({
     reason: "Rejected",
@@ -230,4 +235,72 @@ test.each([
   expect(effective()).toMatchObject(config);
   expect(effective()).not.toHaveProperty(name);
   expect(harness.condition("ConfigApplied")?.message).toContain(`line 2: ${name} would stop replication`);
+});
+
+const SECRET_LINES =
+  "init_connect=SET @key='hunter2'\nloose_ldap_bind_pwd=hunter3\nback_log=hunter4\nhunter5\nhunter6 x";
+const readMountedMyCnf = (): string => {
+  const { data } = harness.kube.objects.get("Secret retail/shop-generated-config") as Secret;
+  return Buffer.from(data?.["my.cnf"] ?? "", "base64").toString();
+};
+const printOtherObjects = (): string =>
+  JSON.stringify([...harness.kube.objects.values()].filter(({ kind }) => kind !== "Secret"));
+
+test("values from a Secret reach mysqld and no other kind of object, even if they are rejected", async () => {
+  putTuningConfigMap();
+  putOptionSecret(SECRET_LINES);
+  await harness.createReadyCluster(SPEC);
+  expect(readMountedMyCnf()).toMatch(/init_connect = SET @key='hunter2'.*loose_ldap_bind_pwd = hunter3/s);
+  expect(readSentOption("init_connect")).toBe("SET @key='hunter2'");
+  expect(printOtherObjects()).toContain('{"name":"config","secret":{"secretName":"shop-generated-config"');
+  expect(harness.condition("ConfigApplied").message).toContain("line 3: back_log is not accepted");
+  expect(printOtherObjects()).not.toContain("hunter");
+  harness.kube.objects.delete("Secret retail/more");
+  await harness.reconcileTimes(3);
+  expect(readMountedMyCnf()).toContain("hunter3");
+  expect(printOtherObjects()).not.toContain("hunter");
+  expect(harness.listDeleteCalls("Pod")).toEqual([]);
+  putOptionSecret("loose_ldap_bind_pwd=hunter7");
+  await harness.reconcile();
+  harness.syncStatefulSets();
+  await harness.reconcile();
+  expect(harness.listDeleteCalls("Pod")).toEqual(["delete Pod retail/shop-2-0"]);
+  expect(printOtherObjects()).not.toContain("hunter");
+});
+
+test("a pod that mounts the ConfigMap keeps its static options there, and restarts only for those", async () => {
+  putTuningConfigMap("max_connections=400", "back_log=77");
+  putOptionSecret("");
+  await harness.createReadyCluster({ configFrom: [{ configMap: "tuning" }] });
+  const moveToSecret = async (text: string): Promise<string | undefined> => {
+    putOptionSecret(text);
+    await harness.reconcile();
+    harness.syncStatefulSets();
+    await harness.reconcile();
+    return (harness.kube.objects.get("ConfigMap retail/shop-config") as ConfigMap).data["my.cnf"];
+  };
+  harness.applySpec({ configFrom: SPEC.configFrom });
+  expect(await moveToSecret("max_connections=400")).not.toContain("max_connections");
+  expect(harness.listDeleteCalls("Pod")).toEqual([]);
+  expect(await moveToSecret("back_log=77")).toContain("back_log = 77");
+  expect(harness.listDeleteCalls("Pod")).toEqual(["delete Pod retail/shop-2-0"]);
+});
+
+test("the generated Secret stays current for its pods after the last Secret is removed from the spec", async () => {
+  await ready();
+  harness.applySpec({ configFrom: [{ configMap: "tuning" }] });
+  await harness.reconcile();
+  expect(readMountedMyCnf()).toContain("max_connections = 300");
+});
+
+test("MySQL's errors do not pass values from a Secret on to the status", () => {
+  const secret = { digestKey: "k", values: { pwd: "hunter2", back_log: "7" } };
+  const error = "unknown variable 'pwd=hunter2'";
+  const member = { phase: error, cause: error, options: { refused: { back_log: "not '7'", other: error } } };
+  const hidden = "unknown variable 'pwd=<secret>'";
+  expect(hideSecretOptionsInStatus(member as MemberStatus, secret)).toEqual({
+    phase: hidden,
+    cause: hidden,
+    options: { refused: { back_log: "the value from the Secret is not valid", other: hidden } },
+  });
 });

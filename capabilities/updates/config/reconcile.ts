@@ -1,11 +1,12 @@
 /**
- * Manages the ConfigMap `<cluster>-config`, which holds my.cnf. mysqld reads the file at startup. Dynamic
+ * Manages the ConfigMap `<cluster>-config`, which holds my.cnf, and its counterpart for options from Secrets. mysqld reads the file at startup. Dynamic
  * options are also sent to the agents, which apply them online.
  */
+import type { V1PodSpec } from "@kubernetes/client-node";
 import { createHash } from "node:crypto";
 import { readForcedDemotion } from "../../../api/kinds/deposed";
-import { ANNOTATION, buildClusterLabels } from "../../../api/kinds/labels";
-import type { MyCnfOptions } from "../../../api/plan/effectiveOptions";
+import { ANNOTATION, LABEL, buildClusterLabels } from "../../../api/kinds/labels";
+import { isDynamicOption, type MyCnfOptions } from "../../../api/plan/effectiveOptions";
 import { INSTANCES_GROUP, listDeclaredMembers, type PodTemplateGroup } from "../../../api/kinds/members";
 import { resourceNames } from "../../../api/kinds/names";
 import { readMinimumWriterEpoch } from "../../../api/kinds/siteRole";
@@ -17,11 +18,23 @@ import { computeMemberOptions } from "../../../api/plan/state";
 import { isTemplateHeld } from "../../core/cluster/pods/heldTemplate";
 import { getRequestedPodResources } from "../../core/cluster/pods/podResize";
 import type { ReconcileContext } from "../../core/reconciler/context";
-import { buildClusterOwnerReference, type KubeObject } from "../../../lib/kube/objects";
-import { CACHED_FILE_OPTIONS_KEY, MY_CNF_KEY, getPoolMyCnfKey } from "../../core/cluster/options/configFiles";
+import {
+  buildClusterOwnerReference,
+  type KubeObject,
+  type Secret,
+  type StatefulSet,
+} from "../../../lib/kube/objects";
+import {
+  CACHED_FILE_OPTIONS_KEY,
+  DIGEST_KEY,
+  MY_CNF_KEY,
+  getPoolMyCnfKey,
+} from "../../core/cluster/options/configFiles";
 import { renderMyCnf } from "../../core/cluster/options/myCnf";
 import { type ObservedClusterState, appendNameConflicts } from "../../core/reconciler/observed";
-import { listInstanceStatefulSets } from "../../core/cluster/objects";
+import { hideSecretOptions, isSecretOption } from "../../core/cluster/options/secretOptions";
+import { parseOptionsJson, STARTUP_OPTIONS_ANNOTATION } from "../../core/cluster/options/startupOptions";
+import { listInstanceStatefulSets, POD_TYPE } from "../../core/cluster/objects";
 
 export interface ConfigMap extends KubeObject {
   readonly data: Readonly<Record<string, string>>;
@@ -58,32 +71,83 @@ export function computeClusterMysqlOptions(
   return { options: sized("", INSTANCES_GROUP), poolOptions: Object.fromEntries([...pools, ...others]) };
 }
 
-export function buildMyCnfConfigMap(
-  context: Pick<ReconcileContext, "cluster" | "name" | "namespace">,
+type ClusterContext = Pick<ReconcileContext, "cluster" | "name" | "namespace">;
+
+/** Renders the my.cnf files and the cache of the option files, each with only the options that `isIncluded`. */
+function renderFiles(
+  cluster: DefaultedCluster,
   { options, poolOptions }: ClusterMysqlOptions,
-): ConfigMap {
-  const { cluster, name, namespace } = context;
+  isIncluded: { readonly inMyCnf: OptionFilter; readonly inCache: OptionFilter },
+): Record<string, string> {
   const deposition = readForcedDemotion(cluster);
   const role = `${deposition ? formatDemotionLine(deposition) : ""}${formatWriterEpochLine(readMinimumWriterEpoch(cluster))}`;
-  const file = (of: MyCnfOptions): string => `${renderMyCnf(of)}${role}`;
+  const file = (of: MyCnfOptions): string => `${renderMyCnf(filterOptions(of, isIncluded.inMyCnf))}${role}`;
   const pools = Object.entries(poolOptions).map(([pool, own]) => [getPoolMyCnfKey(pool), file(own)] as const);
+  const { fileOptions } = cluster.spec;
+  return {
+    [MY_CNF_KEY]: file(options),
+    ...Object.fromEntries(pools),
+    ...(fileOptions && {
+      [CACHED_FILE_OPTIONS_KEY]: JSON.stringify(filterOptions(fileOptions, isIncluded.inCache)),
+    }),
+  };
+}
+
+type OptionFilter = (name: string, value: unknown) => boolean;
+
+const filterOptions = <Value>(
+  options: Readonly<Record<string, Value>>,
+  isIncluded: OptionFilter,
+): Record<string, Value> =>
+  Object.fromEntries(Object.entries(options).filter(([name, value]) => isIncluded(name, value)));
+
+const buildMetadata = ({ cluster, name, namespace }: ClusterContext, objectName: string) => ({
+  name: objectName,
+  namespace,
+  labels: buildClusterLabels(name, "config"),
+  ownerReferences: [buildClusterOwnerReference(cluster)],
+});
+
+/**
+ * Omits the options from Secrets. `startedWith` holds the pods' annotations. A pod that shows such a value there still
+ * mounts the ConfigMap, and its mysqld must find a static option in it until the pod has been replaced.
+ */
+export function buildMyCnfConfigMap(
+  context: ClusterContext,
+  files: ClusterMysqlOptions,
+  startedWith: readonly MyCnfOptions[] = [],
+): ConfigMap {
+  const { cluster } = context;
+  const isPublic: OptionFilter = (name) => !isSecretOption(name, cluster.secretOptions);
+  const inMyCnf: OptionFilter = (name, value) =>
+    isPublic(name, value) ||
+    (!isDynamicOption(name) && startedWith.some((options) => options[name] === value));
+  const revision = hashMysqlOptions(hideSecretOptions(files.options, cluster.secretOptions));
   return {
     apiVersion: "v1",
     kind: "ConfigMap",
     metadata: {
-      name: resourceNames.configMap(name),
-      namespace,
-      labels: buildClusterLabels(name, "config"),
-      annotations: { [ANNOTATION.revision]: hashMysqlOptions(options) },
-      ownerReferences: [buildClusterOwnerReference(cluster)],
+      ...buildMetadata(context, resourceNames.configMap(context.name)),
+      annotations: { [ANNOTATION.revision]: revision },
     },
-    data: {
-      [MY_CNF_KEY]: file(options),
-      ...Object.fromEntries(pools),
-      ...(cluster.spec.fileOptions && {
-        [CACHED_FILE_OPTIONS_KEY]: JSON.stringify(cluster.spec.fileOptions),
-      }),
-    },
+    data: renderFiles(cluster, files, { inMyCnf, inCache: isPublic }),
+  };
+}
+
+function buildMyCnfSecret(context: ClusterContext, files: ClusterMysqlOptions): Secret {
+  const { secretOptions } = context.cluster;
+  const inCache: OptionFilter = (name) => isSecretOption(name, secretOptions);
+  const texts = {
+    ...renderFiles(context.cluster, files, { inMyCnf: () => true, inCache }),
+    ...(secretOptions && { [DIGEST_KEY]: secretOptions.digestKey }),
+  };
+  return {
+    apiVersion: "v1",
+    kind: "Secret",
+    metadata: buildMetadata(context, resourceNames.configSecret(context.name)),
+    data: Object.fromEntries(
+      Object.entries(texts).map(([key, text]) => [key, Buffer.from(text).toString("base64")]),
+    ),
   };
 }
 
@@ -95,13 +159,10 @@ export function hashMysqlOptions(options: MyCnfOptions): string {
  * A pod from a held template has its previous memory, so its my.cnf must not be sized for more. The options that
  * depend on memory are all dynamic, and the agents of larger pods raise them online.
  */
-async function readHeldResources({
-  kube,
-  cluster,
-  name,
-  namespace,
-}: ReconcileContext): Promise<Map<string, ContainerResources[]>> {
-  const sets = await listInstanceStatefulSets(kube, { name, namespace });
+function listHeldResources(
+  cluster: DefaultedCluster,
+  sets: readonly StatefulSet[],
+): Map<string, ContainerResources[]> {
   const heldByOptionSet = new Map<string, ContainerResources[]>();
   for (const { metadata, spec } of sets.filter(isTemplateHeld)) {
     const member = listDeclaredMembers(cluster).find((one) => one.name === metadata.name);
@@ -113,13 +174,36 @@ async function readHeldResources({
   return heldByOptionSet;
 }
 
-/** Applies the ConfigMap, and returns the options that mysqld will use at its next start. */
+/** Applies the files, and returns the options that mysqld will use at its next start, without values from Secrets. */
 export async function reconcileMysqlConfig(
   context: ReconcileContext,
 ): Promise<Partial<ObservedClusterState>> {
-  const all = computeClusterMysqlOptions(context.cluster);
-  const files = computeClusterMysqlOptions(context.cluster, await readHeldResources(context));
-  const configMap = buildMyCnfConfigMap(context, files);
-  const conflicts = await context.applier.applyAll([configMap], { dependents: () => "every pod" });
-  return { ...all, ...appendNameConflicts(context, conflicts) };
+  const { kube, cluster, name, namespace } = context;
+  const sets = await listInstanceStatefulSets(kube, { name, namespace });
+  const labels = { [LABEL.cluster]: name, [LABEL.component]: "instance" };
+  const pods = await kube.list<KubeObject & { readonly spec?: V1PodSpec }>({
+    ...POD_TYPE,
+    namespace,
+    labels,
+  });
+  const files = computeClusterMysqlOptions(cluster, listHeldResources(cluster, sets));
+  const startedWith = pods.map(
+    ({ metadata }) => parseOptionsJson(metadata.annotations?.[STARTUP_OPTIONS_ANNOTATION]) ?? {},
+  );
+  // A pod keeps its volume after the last Secret has been removed from the spec.
+  const isSecretMounted = [...pods, ...sets.map(({ spec }) => spec?.template)].some((pod) =>
+    pod?.spec?.volumes?.some(({ secret }) => secret?.secretName === resourceNames.configSecret(name)),
+  );
+  const objects = [
+    ...(cluster.secretOptions || isSecretMounted ? [buildMyCnfSecret(context, files)] : []),
+    buildMyCnfConfigMap(context, files, startedWith),
+  ];
+  const conflicts = await context.applier.applyAll(objects, { dependents: () => "every pod" });
+  const { options, poolOptions } = computeClusterMysqlOptions(cluster);
+  const hide = (own: MyCnfOptions): MyCnfOptions => hideSecretOptions(own, cluster.secretOptions);
+  return {
+    options: hide(options),
+    poolOptions: Object.fromEntries(Object.entries(poolOptions).map(([pool, own]) => [pool, hide(own)])),
+    ...appendNameConflicts(context, conflicts),
+  };
 }

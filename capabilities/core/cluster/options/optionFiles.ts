@@ -3,6 +3,7 @@
  * any time, so each line is validated by the rules for `spec.config`. An invalid line is ignored and
  * reported, and a missing file changes nothing.
  */
+import { randomBytes } from "node:crypto";
 import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js";
 import { INSTANCES_GROUP } from "../../../../api/kinds/members";
 import { LABEL } from "../../../../api/kinds/labels";
@@ -12,7 +13,7 @@ import type { ValidationProblem } from "../../../../api/kinds/problem";
 import { belongsToCharset } from "../../../../api/mysql/characterSets";
 import { INIT_ONLY_OPTIONS, normaliseInitOnlyValue } from "../../../../api/mysql/fixedOptions";
 import { parseOptionFile, type OptionFileEntry } from "../../../../api/mysql/optionFile";
-import { findOptionEntry, toBareOptionName } from "../../../../api/mysql/options";
+import { findMysqlOptionInfo, findOptionEntry, toBareOptionName } from "../../../../api/mysql/options";
 import { describeOptionPathProblem } from "../../../../api/plan/pathOptions";
 import { isRedundantOption } from "../../../../api/mysql/redundantOptions";
 import { getMysqlSeriesName } from "../../../../api/mysql/versions";
@@ -20,7 +21,8 @@ import type { KubeObject, Secret } from "../../../../lib/kube/objects";
 import type { KubeClient } from "../../../../lib/kube/port";
 import { isUndecodableText, UNDECODABLE_TEXT_PROBLEM } from "../../../../utils/undecodableText";
 import type { DefaultedCluster, OptionFileReport } from "../cluster";
-import { CACHED_FILE_OPTIONS_KEY } from "./configFiles";
+import { CACHED_FILE_OPTIONS_KEY, DIGEST_KEY } from "./configFiles";
+import { canHideOption, type SecretOptions } from "./secretOptions";
 import { parseOptionsJson, STARTUP_OPTIONS_ANNOTATION } from "./startupOptions";
 import { listInstanceStatefulSets } from "../objects";
 import { resolveOptionSpellings } from "../../../../api/mysql/optionSpellings";
@@ -28,8 +30,12 @@ import { resolveOptionSpellings } from "../../../../api/mysql/optionSpellings";
 type OptionValues = Readonly<Record<string, MysqlOptionValue>>;
 type OptionFileSource = NonNullable<DefaultedCluster["spec"]["configFrom"]>[number];
 
-/** Both properties are absent if the spec names no file. */
-export type LoadedFileOptions = { readonly options?: OptionValues; readonly report?: OptionFileReport };
+/** All properties are absent if the spec names no file. */
+export interface LoadedFileOptions {
+  readonly options?: OptionValues;
+  readonly report?: OptionFileReport;
+  readonly secretOptions?: SecretOptions;
+}
 
 export interface OptionFileDependencies {
   readonly kube: Pick<KubeClient, "get" | "list">;
@@ -40,17 +46,19 @@ interface OptionFileText {
   /** For example "ConfigMap tuning, my.cnf". */
   readonly title: string;
   readonly text: string;
+  readonly isSecret?: boolean;
 }
 
 export const withFileOptions = (
   cluster: DefaultedCluster,
-  { options, report }: LoadedFileOptions,
+  { options, report, secretOptions }: LoadedFileOptions,
 ): DefaultedCluster =>
   options === undefined
     ? cluster
     : {
         ...cluster,
         spec: { ...cluster.spec, fileOptions: options },
+        ...(secretOptions && { secretOptions }),
         ...(report && { optionFileReport: report }),
       };
 
@@ -74,6 +82,7 @@ export async function readOptionFiles(
     .map(({ title }) => `${title} ${UNDECODABLE_TEXT_PROBLEM}`);
   const { name, namespace } = cluster.metadata;
   const startupOptions = await readStartupOptions(dependencies.kube, cluster);
+  const generated = await readGeneratedSecret(dependencies.kube, cluster);
   if (missing.length > 0 || undecodable.length > 0) {
     const [problems, action] = missing.length > 0 ? [missing, "Add it"] : [undecodable, "Convert it"];
     const ref = { apiVersion: "v1", kind: "ConfigMap", namespace, name: resourceNames.configMap(name) };
@@ -89,11 +98,46 @@ export async function readOptionFiles(
     const options = {
       ...Object.fromEntries(immutable),
       ...parseOptionsJson(own.data?.[CACHED_FILE_OPTIONS_KEY]),
+      ...generated?.cachedOptions,
     };
     const remedy = `the options that were last read remain in effect. ${action}, or remove it from spec.configFrom.`;
-    return { options, report: { ignoredLines: [`${problems.join("; ")}: ${remedy}`], notices: [] } };
+    const report = { ignoredLines: [`${problems.join("; ")}: ${remedy}`], notices: [] };
+    return { options, report, secretOptions: toSecretOptions(generated) };
   }
-  return validateOptionFiles(dependencies.validate, { cluster, startupOptions, texts });
+  const { options, report, hidden } = validateOptionFiles(dependencies.validate, {
+    cluster,
+    startupOptions,
+    texts,
+  });
+  return { options, report, secretOptions: toSecretOptions(generated, hidden) };
+}
+
+interface GeneratedSecret {
+  readonly digestKey: string;
+  readonly cachedOptions?: OptionValues;
+}
+
+function toSecretOptions(
+  generated: GeneratedSecret | undefined,
+  hidden = generated?.cachedOptions ?? {},
+): SecretOptions | undefined {
+  const values = Object.entries(hidden).map(([key, value]) => [toBareOptionName(key), String(value)]);
+  return generated && { digestKey: generated.digestKey, values: Object.fromEntries(values) };
+}
+
+/** Returns undefined unless the spec names a Secret. The config reconciler stores a new key before any pod uses it. */
+async function readGeneratedSecret(
+  kube: Pick<KubeClient, "get">,
+  { metadata: { name, namespace }, spec: { configFrom = [] } }: DefaultedCluster,
+): Promise<GeneratedSecret | undefined> {
+  if (configFrom.every(({ secret }) => secret === undefined)) return undefined;
+  const ref = { apiVersion: "v1", kind: "Secret", namespace, name: resourceNames.configSecret(name) };
+  const { data = {} } = (await kube.get<Secret>(ref)) ?? {};
+  const read = (key: string): string => Buffer.from(data[key] ?? "", "base64").toString();
+  return {
+    digestKey: read(DIGEST_KEY) || randomBytes(16).toString("hex"),
+    cachedOptions: parseOptionsJson(read(CACHED_FILE_OPTIONS_KEY)),
+  };
 }
 
 /** As for mysqld, the encoding of comments does not matter. */
@@ -129,6 +173,7 @@ async function readSourceFiles(
     texts: selected.map(([at, bytes]) => ({
       title: `${kind} ${name}, ${at}`,
       text: legacyHookDecode(bytes),
+      isSecret: kind === "Secret",
     })),
   };
 }
@@ -153,11 +198,12 @@ interface LocatedOption extends OptionFileEntry {
   readonly title: string;
 }
 
-/** Returns the valid options, and a report on the ignored lines. */
+/** Returns the valid options, those of them that must be hidden, and a report on the ignored lines. */
 export function validateOptionFiles(
   validate: OptionFileDependencies["validate"],
   { cluster, startupOptions, texts }: OptionFileInput,
-): Required<LoadedFileOptions> {
+): { readonly options: OptionValues; readonly hidden: OptionValues; readonly report: OptionFileReport } {
+  const secretTitles = new Set(texts.filter(({ isSecret }) => isSecret).map(({ title }) => title));
   const read = texts.map(({ title, text }) => ({
     title,
     ...parseOptionFile(text, getMysqlSeriesName(cluster.spec.version)),
@@ -184,11 +230,18 @@ export function validateOptionFiles(
     : new Map<string, MysqlOptionValue | undefined>();
   const lines = [
     ...read.flatMap(({ title, ignoredLines }) =>
-      ignoredLines.map(({ line, name, reason }) => ({ title, line, reason: `${name} ${reason}.` })),
+      ignoredLines.map(({ line, name, reason }) => ({
+        title,
+        line,
+        reason: `${secretTitles.has(title) ? "it" : name} ${reason}.`,
+      })),
     ),
     ...[...refused]
       .filter(([one]) => !redundant.includes(one))
-      .map(([{ title, line, name }, reason]) => ({ title, line, reason: `${name} ${reason}` })),
+      .map(([one, reason]) => ({
+        ...one,
+        reason: secretTitles.has(one.title) ? describeRejectedSecretLine(one) : `${one.name} ${reason}`,
+      })),
     ...[...immutable.keys()].flatMap((name) => {
       const one = optionsByName.get(name);
       return one
@@ -204,6 +257,11 @@ export function validateOptionFiles(
   );
   return {
     options: Object.fromEntries([...accepted.map(({ name, value }) => [name, value] as const), ...originals]),
+    hidden: Object.fromEntries(
+      accepted
+        .filter(({ title, name }) => secretTitles.has(title) && canHideOption(toBareOptionName(name)))
+        .map(({ name, value }) => [name, value]),
+    ),
     report: {
       ignoredLines: formatIgnoredLines(lines),
       notices: [...read.flatMap(describeIgnoredGroups), ...describeRedundantOptions(redundant)],
@@ -220,6 +278,10 @@ function resolveSpelling(option: OptionFileEntry): OptionFileEntry {
   const [resolved] = Object.entries(resolveOptionSpellings({ [option.name]: option.value }));
   return resolved ? { line: option.line, name: resolved[0], value: resolved[1] } : option;
 }
+
+/** The reasons quote the value, and an unknown name may be the rest of a value. */
+const describeRejectedSecretLine = ({ name }: LocatedOption): string =>
+  `${findMysqlOptionInfo(name) ? name : "the option"} is not accepted. To see why, put it in spec.config and apply that with --dry-run=server.`;
 
 /** A path that is already in effect stays, because removing it could restart mysqld. */
 function findUnsuitablePaths(

@@ -9,6 +9,7 @@ import { toCanonicalJson } from "../../../../api/kinds/sortedJson";
 import type { Pod } from "../../../../lib/kube/objects";
 import { VAULT_INJECTOR_PREFIX } from "../../cluster/pods/keyProvider";
 import { renderMyCnf } from "../../cluster/options/myCnf";
+import { isHiddenValue } from "../../cluster/options/secretOptions";
 import { findPodProblem, SCHEDULER_TIMEOUT_MS } from "../../cluster/pods/podProblem";
 import { buildAnnotationVolumeItem } from "../../cluster/pods/volumes";
 import {
@@ -152,9 +153,11 @@ export const buildValidationCommand = (mysqld: string, file: string): string[] =
   "--secure-file-priv=NULL",
 ];
 
-/** The trial has neither the instance's directories nor its plugins, so it omits paths and allows unknown names. */
+/** The trial has none of the instance's directories, Secrets and plugins, so it omits their values and allows unknown names. */
 export function renderTrialOptions(options: MyCnfOptions): string {
-  const portable = Object.entries(options).filter(([, value]) => !value.includes("/"));
+  const portable = Object.entries(options).filter(
+    ([, value]) => !value.includes("/") && !isHiddenValue(value),
+  );
   return renderMyCnf(
     Object.fromEntries(portable.map(([name, value]) => [name.replace(/^(loose_)?/, "loose_"), value])),
   );
