@@ -18,6 +18,7 @@ import type { AgentLogger } from "../runtime/log";
 import type { DataSwapReadiness, ReplicationTopology } from "../topology/topology";
 import {
   deletePreservedAccounts,
+  markAccountsOutdated,
   preserveLocalServerAccounts,
   type LocalMysqldPaths,
 } from "../mysqld/credentials/preservedAccounts";
@@ -65,13 +66,24 @@ export function createInPlaceRestoreHandler(ports: InPlaceRestoreDependencies): 
     // A delayed request must not revive a swap that has been abandoned.
     if (ports.getPendingClusterId() !== request.clusterId)
       return { status: 409, reason: `${getInstanceName(id)} was not closed for this data swap` };
-    const accountsUpdate =
-      request.follows === true ? deletePreservedAccounts(paths) : preserveAccounts(paths);
-    const accountsError = await accountsUpdate.then(() => undefined, getErrorMessage);
-    // A rollback must not depend on unusable restored data. The pre-restore data already has the same
-    // accounts.
-    if (accountsError !== undefined && request.take === INACTIVE_DATA.restored)
-      return { status: 409, reason: `failed to read the current accounts: ${accountsError}` };
+    await deletePreservedAccounts(paths); // An abandoned swap may have left some.
+    if (request.follows !== true && request.isRollback !== true) {
+      // Only the last primary is certain to have every change to the accounts.
+      const accountsError = topology.getSwapReadiness().wasLastLeader
+        ? await preserveAccounts(paths).then(() => undefined, getErrorMessage)
+        : "this member was not the last primary";
+      // A revert must not depend on unusable restored data.
+      if (accountsError !== undefined && request.take === INACTIVE_DATA.restored)
+        return { status: 409, reason: `failed to read the current accounts: ${accountsError}` };
+      if (accountsError !== undefined) {
+        await deletePreservedAccounts(paths);
+        log.warn(
+          { error: accountsError },
+          "failed to read the current accounts; the revert locks the earlier ones",
+        );
+      }
+      await markAccountsOutdated(paths);
+    }
     await requestDataSwap(paths, request);
     log.warn(request, "in-place restore: stopping mysqld to swap the data directory");
     topology.close();

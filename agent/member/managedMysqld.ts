@@ -24,7 +24,8 @@ import { readAgentUsernames } from "../mysqld/clients/gate";
 import { findUpgradeIncompatibilities } from "../mysqld/lifecycle/upgradeCheck";
 import { DynamicOptionManager } from "../mysqld/config/optionManager";
 import type { ManagedMysqldOptions } from "../mysqld/options";
-import { trackPreviousPasswords } from "../mysqld/credentials/secrets";
+import { restartWhenLockedOut } from "../mysqld/credentials/lockout";
+import { trackPreviousPasswords } from "../mysqld/credentials/passwordHistory";
 import { MysqldServer, type MysqldLifecycleListener } from "../mysqld/server";
 import type { MysqlSession } from "../mysqld/connections/session";
 import type { MysqldSnapshot } from "../mysqld/snapshot";
@@ -89,7 +90,7 @@ export abstract class ManagedMysqld implements MemberMysqld {
     listener: MysqldLifecycleListener,
   ) {
     this.server = new MysqldServer(
-      { ...options, secrets: trackPreviousPasswords(options.secrets) },
+      { ...options, secrets: trackPreviousPasswords(options.secrets, options.paths.runDirectory) },
       {
         onExit: (exit) => {
           options.log("mysqld exited", { ...exit });
@@ -119,6 +120,7 @@ export abstract class ManagedMysqld implements MemberMysqld {
     this.optionManager = new DynamicOptionManager(this.server, (failure, work) =>
       this.runSerialised(failure, work),
     );
+    restartWhenLockedOut(this.server, () => this.openTerm() !== undefined);
     limitTemporaryFiles(this.server);
     this.memory = watchMysqldMemory(this.server);
     enforceBinlogSizeLimit(this.server, isResponsive);

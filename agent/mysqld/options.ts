@@ -15,11 +15,8 @@ import type { MemberEncryptionConfig } from "../../lib/keyring/manager";
 export interface MysqlCredentials {
   readonly username: string;
   readonly password: string;
-  /**
-   * The previous password of an agent account, if this agent saw it change. mysqld may not have the new one
-   * yet.
-   */
-  readonly previousPassword?: string;
+  /** The earlier passwords of an agent account that this pod has seen, newest first. A mysqld may still need one. */
+  readonly previousPasswords?: readonly string[];
 }
 
 export interface AccountSecrets {

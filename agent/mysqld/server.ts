@@ -92,6 +92,8 @@ export class MysqldServer {
   /** The replication password that was added on this mysqld only (systemAccounts.ts). */
   localReplicationPassword: string | undefined;
   hasAgentLoggedIn = false;
+  /** Called when mysqld rejects all of the agent's passwords. */
+  onLoginDenied: (() => void) | undefined;
   /** This agent has run every startup step on the current mysqld (startupSteps.ts). */
   isStartupComplete = false;
   /** Why a startup step failed. It stays set until a startup succeeds. */
@@ -251,6 +253,7 @@ export class MysqldServer {
         this.hasAgentLoggedIn = true;
         this.connectionKiller.onOpened(id);
       },
+      onDenied: () => this.onLoginDenied?.(),
       // The control session only kills and reads, so its statements may safely finish late. Killing them
       // would create ever more statements to kill.
       kill: (id) => (purpose === CONTROL ? undefined : this.connectionKiller.kill(id)),

@@ -32,6 +32,8 @@ const RESTORE_SWAP = objectSchema({
   take: inactiveData,
   /** The data comes from this cluster's replication source, and keeps the source's accounts. */
   follows: maybe(booleanSchema),
+  /** The restored data never served a client, so the accounts of the previous data are still current. */
+  isRollback: trueOrAbsentSchema,
   clusterId: patternSchema(/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/, "a UUID"),
 });
 export type RestoreSwapRequest = InferMessage<typeof RESTORE_SWAP>;

@@ -376,7 +376,7 @@ export async function acceptNewReplicationPassword(
   run: (statement: string) => Promise<unknown>,
 ): Promise<void> {
   const own = getReplicationAccount(await server.options.secrets());
-  if (own.previousPassword === undefined || server.localReplicationPassword === own.password) return;
+  if (own.previousPasswords?.[0] === undefined || server.localReplicationPassword === own.password) return;
   const wanted = buildAgentAccountItem(own, "%");
   if (
     (await compareAccountDigests(
@@ -395,13 +395,14 @@ export async function acceptNewReplicationPassword(
  */
 async function restorePreviousPassword(server: MysqldServer, { name, content }: SystemItem): Promise<void> {
   const own = getReplicationAccount(await server.options.secrets());
+  const [previousPassword] = own.previousPasswords ?? [];
   if (
-    own.previousPassword === undefined ||
+    previousPassword === undefined ||
     server.localReplicationPassword !== content ||
     name !== buildAgentAccountItem(own, "%").name
   )
     return;
-  const former = { ...own, password: own.previousPassword };
+  const former = { ...own, password: previousPassword };
   await runIgnoringSqlErrors(server, () => runUnlogged(server, buildSetPasswordSql(former, "%")));
   server.localReplicationPassword = undefined;
 }

@@ -17,8 +17,9 @@ import { KeyringManager } from "../../../lib/keyring/manager";
 import type { BinlogKeyLookup } from "../../binlog/encrypted";
 import { openBinlogReader, scanBinlogFile } from "../../binlog/scan";
 import { buildEncryptionOptions, type AgentEnv } from "../../runtime/env";
-import { connectToMysqld, MYSQL_CONNECT_TIMEOUT_MS } from "../../mysqld/connections/connect";
-import { readAccountSecrets } from "../../mysqld/credentials/secrets";
+import { MYSQL_CONNECT_TIMEOUT_MS } from "../../mysqld/connections/connect";
+import { connectAsAgent } from "../../mysqld/credentials/passwordHistory";
+import { readSecretsWithHistory } from "../../mysqld/credentials/secrets";
 
 export interface BinlogFileOutline {
   readonly path: string;
@@ -83,8 +84,7 @@ export async function openMemberLogs(env: AgentEnv, request: SearchRequest): Pro
 }
 
 async function queryGtidSets({ paths }: AgentEnv): Promise<Record<"executed" | "purged", GtidSet>> {
-  const { username: user, password } = (await readAccountSecrets(paths.secrets)).system;
-  const connection = await connectToMysqld({ socketPath: paths.mysqlSocket, user, password });
+  const connection = await connectAsAgent(paths.mysqlSocket, await readSecretsWithHistory(paths));
   const [[row]] = await connection.query<RowDataPacket[]>({
     sql: "SELECT @@GLOBAL.gtid_executed executed, @@GLOBAL.gtid_purged purged",
     timeout: MYSQL_CONNECT_TIMEOUT_MS,

@@ -25,6 +25,8 @@ export interface MysqlSessionOptions {
   account(): Promise<MysqlCredentials>;
   /** Called with the connection id when mysqld accepts a login. */
   onOpened(id: number): void;
+  /** Called when mysqld rejects all known passwords. */
+  onDenied?(): void;
   /** Kills a connection on the server and ensures that it is gone. Never throws. */
   kill(id: number): void;
 }
@@ -180,26 +182,24 @@ export class MysqlSession {
     );
   }
 
-  /**
-   * Falls back to the previous password if mysqld does not have the new one yet. @throws the server's error
-   */
+  /** @throws the server's error */
   private async logIn(): Promise<Connection> {
-    const { username, password, previousPassword } = await this.options.account();
-    const logInWith = (secret: string): Promise<Connection> =>
+    const account = await this.options.account();
+    const logInWith = (password: string): Promise<Connection> =>
       connectToMysqld(
         {
           socketPath: this.options.socketPath,
-          user: username,
-          password: secret,
+          user: account.username,
+          password,
           supportBigNumbers: true,
           bigNumberStrings: true,
           multipleStatements: true,
         },
         (id) => this.options.onOpened(id),
       );
-    return logInWith(password).catch((error: unknown) => {
-      if (previousPassword === undefined || getMysqlErrorNumber(error) !== ER_ACCESS_DENIED) throw error;
-      return logInWith(previousPassword);
+    return logInWithKnownPassword(account, logInWith).catch((error: unknown) => {
+      if (getMysqlErrorNumber(error) === ER_ACCESS_DENIED) this.options.onDenied?.();
+      throw error;
     });
   }
 
@@ -214,6 +214,20 @@ export class MysqlSession {
     connection.on("end", () => onClosed(new Error("mysqld closed the connection")));
     return { connection, id: connection.threadId, timeZone: UTC, pendingQueries, onClosed };
   }
+}
+
+/** Falls back to earlier passwords, because mysqld may not have the new one yet. @throws the server's error */
+export async function logInWithKnownPassword<T>(
+  { password, previousPasswords = [] }: MysqlCredentials,
+  logInWith: (password: string) => Promise<T>,
+): Promise<T> {
+  let attempt = logInWith(password);
+  for (const previous of previousPasswords)
+    attempt = attempt.catch((error: unknown) => {
+      if (getMysqlErrorNumber(error) !== ER_ACCESS_DENIED) throw error;
+      return logInWith(previous);
+    });
+  return attempt;
 }
 
 /** Whether mysql2 has closed the connection because of this error. */

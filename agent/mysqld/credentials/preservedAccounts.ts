@@ -2,7 +2,7 @@
  * Preserves accounts across an in-place restore, so that dropped accounts and replaced passwords do not come
  * back. The grant tables are saved to a file before the data is swapped, and applied to the restored data
  * before any client can connect. The file is encrypted because it holds password hashes and the volume may
- * not be.
+ * not be. If they cannot be saved, the accounts of the swapped data stay locked.
  */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from "node:crypto";
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
@@ -11,11 +11,12 @@ import { escape } from "mysql2";
 import { quoteIdentifier, quoteString, quoteStringList } from "../../../api/mysql/quote";
 import { pathExists } from "../../../utils/pathExists";
 import { fsyncPath } from "../../../utils/fsyncPath";
-import { connectToMysqld } from "../connections/connect";
+import { connectAsAgent, listPasswords } from "./passwordHistory";
 import type { AccountSecrets } from "../options";
-import { readAccountSecrets } from "./secrets";
+import { readSecretsWithHistory } from "./secrets";
 import type { SqlRow } from "../connections/session";
-import { listAgentUsernames } from "../sql";
+import { listAgentAccounts } from "../sql";
+import { hashMysqlPassword } from "../../../api/mysql/passwordHash";
 
 /** The cluster is closed to clients while these queries run. */
 const QUERY_TIMEOUT_MS = 10_000;
@@ -36,8 +37,12 @@ const GRANT_TABLES = {
 type Table = keyof typeof GRANT_TABLES;
 const TABLE_NAMES = Object.keys(GRANT_TABLES) as Table[];
 
-/** The rows of each table, all values as text. */
-export type PreservedGrantTables = Readonly<Partial<Record<Table, readonly SqlRow[]>>>;
+/** The rows of each table, all values as text. `digests` are those of the root and application passwords. */
+export type PreservedGrantTables = Readonly<Partial<Record<Table | "digests", readonly SqlRow[]>>>;
+
+/** With these, the primary does not apply a mounted Secret that is older than the password in MySQL. */
+const DIGESTS_QUERY =
+  "SELECT name name, salt salt, digest digest FROM porpoise.account WHERE name REGEXP '^(before )?(app|root|remote):'";
 
 export interface AccountPreservationContext {
   readonly query: (statement: string) => Promise<readonly SqlRow[]>;
@@ -49,21 +54,35 @@ export interface AccountPreservationContext {
 export const getPreservedAccountsPath = ({ datadir }: Pick<AccountPreservationContext, "datadir">): string =>
   join(dirname(datadir), "restore/accounts");
 
+/** Exists from a swap request until the accounts have been replaced, even if none could be saved. */
+const getOutdatedMarkerPath = (context: Pick<AccountPreservationContext, "datadir">): string =>
+  `${getPreservedAccountsPath(context)}-outdated`;
+
+export const areAccountsOutdated = (context: Pick<AccountPreservationContext, "datadir">): Promise<boolean> =>
+  pathExists(getOutdatedMarkerPath(context));
+
+/** Records that the accounts in the data of the next swap must not be used. */
+export async function markAccountsOutdated(
+  context: Pick<AccountPreservationContext, "datadir">,
+): Promise<void> {
+  const marker = getOutdatedMarkerPath(context);
+  await mkdir(dirname(marker), { recursive: true, mode: 0o750 });
+  await writeFile(marker, "");
+  await fsyncPath(dirname(marker));
+}
+
 export interface LocalMysqldPaths {
   readonly datadir: string;
   readonly mysqlSocket: string;
+  readonly runDirectory: string;
   readonly secrets: string;
 }
 
 /** Connects to the local mysqld and saves its accounts. @throws as `savePreservedAccounts` */
-export async function preserveLocalServerAccounts({
-  datadir,
-  mysqlSocket,
-  secrets: folder,
-}: LocalMysqldPaths): Promise<void> {
-  const secrets = await readAccountSecrets(folder);
-  const { username: user, password } = secrets.system;
-  const connection = await connectToMysqld({ socketPath: mysqlSocket, user, password });
+export async function preserveLocalServerAccounts(paths: LocalMysqldPaths): Promise<void> {
+  const { datadir, mysqlSocket } = paths;
+  const secrets = await readSecretsWithHistory(paths);
+  const connection = await connectAsAgent(mysqlSocket, secrets);
   const query = async (sql: string): Promise<readonly SqlRow[]> =>
     (await connection.query({ sql, timeout: QUERY_TIMEOUT_MS }))[0] as SqlRow[];
   await savePreservedAccounts({ query, secrets, datadir }).finally(() => connection.destroy());
@@ -87,23 +106,24 @@ export async function loadPreservedAccountsSql(
 ): Promise<readonly string[]> {
   if (!(await pathExists(getPreservedAccountsPath(context)))) return [];
   const encrypted = await readFile(getPreservedAccountsPath(context));
-  const { password, previousPassword } = context.secrets.system;
-  const kept = JSON.parse(
-    decrypt(encrypted, [password, previousPassword ?? password]),
-  ) as PreservedGrantTables;
+  const kept = JSON.parse(decrypt(encrypted, listPasswords(context.secrets.system))) as PreservedGrantTables;
   const definers = await context.query(DEFINERS);
   return buildReplaceGrantTablesSql(kept, {
-    agentUsers: listAgentUsernames(context.secrets),
+    secrets: context.secrets,
     definers: definers.map(({ definer }) => String(definer)),
   });
 }
 
-export const deletePreservedAccounts = (
+/** The marker goes first, because on its own it would lock all accounts. */
+export async function deletePreservedAccounts(
   context: Pick<AccountPreservationContext, "datadir">,
-): Promise<void> => rm(getPreservedAccountsPath(context), { force: true });
+): Promise<void> {
+  for (const file of [getOutdatedMarkerPath(context), getPreservedAccountsPath(context)])
+    await rm(file, { force: true });
+}
 
 const DEFINERS = ["views", "routines", "triggers", "events"]
-  .map((kind) => `SELECT definer definer FROM information_schema.${kind} WHERE definer NOT LIKE 'mysql.%'`)
+  .map((kind) => `SELECT definer definer FROM information_schema.${kind}`)
   .join(" UNION ");
 
 const COLUMNS = `SELECT table_name tab, column_name col FROM information_schema.columns
@@ -115,47 +135,102 @@ async function readAccounts({ query, secrets }: AccountPreservationContext): Pro
   for (const table of TABLE_NAMES) {
     const own = columns.filter(({ tab }) => tab === table).map(({ col }) => quoteIdentifier(String(col)));
     const texts = own.map((column) => `CAST(${column} AS CHAR) ${column}`).join(", ");
-    const where = buildUserAccountFilter(table, listAgentUsernames(secrets));
+    const where = buildUserAccountFilter(table, secrets);
     all.push([table, await query(`SELECT ${texts} FROM mysql.${table} WHERE ${where}`)]);
   }
-  return Object.fromEntries(all);
+  return { ...Object.fromEntries(all), digests: await query(DIGESTS_QUERY) };
 }
 
-/** Excludes MySQL's and the agents' accounts, which every data directory has. */
-function buildUserAccountFilter(table: Table, own: readonly string[]): string {
-  const [user] = GRANT_TABLES[table];
-  return `${user} NOT LIKE 'mysql.%' AND ${user} NOT IN (${quoteStringList(own)})`;
+const MYSQL_ACCOUNTS = ["mysql.infoschema@localhost", "mysql.session@localhost", "mysql.sys@localhost"];
+
+const isAccountIn = ([user, host]: readonly string[], accounts: readonly string[]): string =>
+  accounts.length === 0 ? "FALSE" : `CONCAT(${user}, '@', ${host}) IN (${quoteStringList(accounts)})`;
+
+/** MySQL's and the agents' accounts, which every data directory has. */
+const listBuiltInAccounts = (secrets: AccountSecrets): string[] => [
+  ...MYSQL_ACCOUNTS,
+  ...listAgentAccounts(secrets).accounts.map(({ username, host }) => `${username}@${host}`),
+];
+
+const buildUserAccountFilter = (table: Table, secrets: AccountSecrets): string =>
+  `NOT ${isAccountIn(GRANT_TABLES[table], listBuiltInAccounts(secrets))}`;
+
+/** Nobody knows the new password. The secondary password, other factors and the copy for replica clusters go too. */
+function buildVoidPasswordClause(metadata: object = {}): string {
+  const hash = hashMysqlPassword(randomBytes(24).toString("base64url"));
+  const attributes = {
+    additional_password: null,
+    multi_factor_authentication: null,
+    metadata: { porpoise_login: null, ...metadata },
+  };
+  return `plugin = 'caching_sha2_password', authentication_string = ${quoteString(hash)}, User_attributes = JSON_MERGE_PATCH(COALESCE(User_attributes, '{}'), ${quoteString(JSON.stringify(attributes))})`;
 }
+
+/**
+ * Locks every account. Those that Porpoise unlocks again lose their passwords, which then come from their Secrets.
+ * The others keep theirs, for an administrator to review.
+ */
+export function buildLockOutdatedAccountsSql(secrets: AccountSecrets): string[] {
+  const filter = buildUserAccountFilter("user", secrets);
+  return [
+    `UPDATE mysql.user SET account_locked = 'Y' WHERE ${filter}`,
+    `UPDATE mysql.user SET ${buildVoidPasswordClause()} WHERE ${filter} AND User_attributes->'$.metadata.porpoise' IS NOT NULL`,
+    "FLUSH PRIVILEGES",
+  ];
+}
+
+/** MySQL matches these rows by user name and client host, so they also apply to an account's namesakes. */
+const SHARED_GRANT_TABLES: readonly Table[] = ["db", "tables_priv", "columns_priv", "procs_priv"];
 
 const ROWS_PER_INSERT = 200;
 
 /**
  * `definers` lists the user@host of each view and stored program in the restored data. A definer that has
- * since been dropped is kept, but locked.
+ * since been dropped is kept with its grants, but nobody can log in as it or acquire its privileges.
  */
 export function buildReplaceGrantTablesSql(
   kept: PreservedGrantTables,
-  { agentUsers, definers }: { readonly agentUsers: readonly string[]; readonly definers: readonly string[] },
+  { secrets, definers }: { readonly secrets: AccountSecrets; readonly definers: readonly string[] },
 ): readonly string[] {
-  const existing = new Set((kept.user ?? []).map(({ User, Host }) => `${String(User)}@${String(Host)}`));
-  const droppedDefiners = definers.filter((one) => !existing.has(one)).map(quoteString);
-  const isDroppedDefiner = ([user, host]: readonly string[]): string =>
-    `CONCAT(${user}, '@', ${host}) IN (${droppedDefiners.join(", ")})`;
+  const users = kept.user ?? [];
+  const existing = new Set([
+    ...listBuiltInAccounts(secrets),
+    ...users.map(({ User, Host }) => `${String(User)}@${String(Host)}`),
+  ]);
+  const closed = definers.filter((one) => !existing.has(one));
+  const names = new Set(users.filter((one) => !isClosedAccount(one)).map(({ User }) => String(User)));
+  const withoutNamesake = closed.filter((one) => !names.has(one.slice(0, one.lastIndexOf("@"))));
   const removed = TABLE_NAMES.map((table) => {
-    const definerFilter =
-      droppedDefiners.length === 0 ? "" : ` AND NOT ${isDroppedDefiner(GRANT_TABLES[table])}`;
-    return `DELETE FROM mysql.${table} WHERE ${buildUserAccountFilter(table, agentUsers)}${definerFilter}`;
+    const spared = SHARED_GRANT_TABLES.includes(table) ? withoutNamesake : closed;
+    return `DELETE FROM mysql.${table} WHERE ${buildUserAccountFilter(table, secrets)} AND NOT ${isAccountIn(GRANT_TABLES[table], spared)}`;
   });
-  const inserted = TABLE_NAMES.flatMap((table) => buildInserts(table, kept[table] ?? []));
-  const locked = `UPDATE mysql.user SET account_locked = 'Y' WHERE ${buildUserAccountFilter("user", agentUsers)} AND ${isDroppedDefiner(GRANT_TABLES.user)}`;
-  const all = [...removed, ...inserted, ...(droppedDefiners.length === 0 ? [] : [locked])];
+  const inserted = TABLE_NAMES.flatMap((table) => buildInserts(`mysql.${table}`, kept[table] ?? []));
+  const digests = ["DELETE FROM porpoise.account", ...buildInserts("porpoise.account", kept.digests ?? [])];
   // Use one transaction, because a partial result would lock everyone out.
+  const all = [...removed, ...inserted, ...buildCloseDefinersSql(closed), ...digests];
   return ["START TRANSACTION", ...all, "COMMIT", "FLUSH PRIVILEGES"];
 }
 
-function buildInserts(table: Table, rows: readonly SqlRow[]): string[] {
+const CLOSED_ATTRIBUTE = "porpoise_closed";
+
+const isClosedAccount = (row: SqlRow): boolean =>
+  String(row["User_attributes"]).includes(`"${CLOSED_ATTRIBUTE}": true`);
+
+function buildCloseDefinersSql(closed: readonly string[]): string[] {
+  if (closed.length === 0) return [];
+  const isClosedOrGone = (user: string, host: string): string =>
+    `${isAccountIn([user, host], closed)} OR (${user}, ${host}) NOT IN (SELECT User, Host FROM mysql.user)`;
+  return [
+    `UPDATE mysql.user SET account_locked = 'Y', ${buildVoidPasswordClause({ [CLOSED_ATTRIBUTE]: true })} WHERE ${isAccountIn(GRANT_TABLES.user, closed)}`,
+    `DELETE FROM mysql.role_edges WHERE ${isClosedOrGone("FROM_USER", "FROM_HOST")}`,
+    `DELETE FROM mysql.default_roles WHERE ${isClosedOrGone("DEFAULT_ROLE_USER", "DEFAULT_ROLE_HOST")}`,
+    `DELETE FROM mysql.proxies_priv WHERE ${isAccountIn(["Proxied_user", "Proxied_host"], closed)}`,
+  ];
+}
+
+function buildInserts(table: string, rows: readonly SqlRow[]): string[] {
   const columns = Object.keys(rows[0] ?? {});
-  const into = `INSERT INTO mysql.${table} (${columns.map(quoteIdentifier).join(", ")}) VALUES `;
+  const into = `INSERT INTO ${table} (${columns.map(quoteIdentifier).join(", ")}) VALUES `;
   const values = (row: SqlRow): string =>
     `(${columns.map((column) => escape(row[column] as string | null)).join(", ")})`;
   const count = Math.ceil(rows.length / ROWS_PER_INSERT);

@@ -2,7 +2,7 @@
  * Resets the managed accounts after a restore. A backup contains the passwords of the source cluster's
  * Secrets, which must not give access to the new cluster. Accounts that users created are left unchanged.
  */
-import { quoteAccount } from "../../../api/mysql/quote";
+import { quoteAccount, quoteIdentifier } from "../../../api/mysql/quote";
 import { LINK_USERNAME } from "../../../api/kinds/reservedNames";
 import { IS_REMOTE_ROOT_SQL } from "../../../api/mysql/initialData";
 import { formatAccountList } from "./accountPolicies";
@@ -16,6 +16,7 @@ import {
   buildRootAccountSql,
   buildSetPasswordSql,
   listAgentUsernames,
+  listRootAndAppAccounts,
 } from "../sql";
 
 /** Selects the agent and root accounts, under the names that the source cluster's Secrets gave them. */
@@ -33,6 +34,34 @@ export function buildResetRestoredAccountsSql(
 ): string[] {
   // Without the digests the primary provisions all accounts again.
   return [...resetAccounts(secrets, rootHosts, sourceAccounts), "DELETE FROM porpoise.account"];
+}
+
+/** Completes an in-place restore, after which all other accounts are already current. */
+export function buildResetAfterPreservationSql(secrets: AccountSecrets): string[] {
+  const { app } = omitSecretsWithReservedNames(secrets, findReservedNamesInSecrets(secrets));
+  const database =
+    app === undefined ? [] : [`CREATE DATABASE IF NOT EXISTS ${quoteIdentifier(app.database)}`];
+  return [...buildResetAgentPasswordsSql(secrets), ...database];
+}
+
+/** Run this only after these accounts have been given the passwords of their Secrets. */
+export function buildUnlockRootAndAppSql(secrets: AccountSecrets, rootHosts: readonly string[]): string[] {
+  const own = omitSecretsWithReservedNames(secrets, findReservedNamesInSecrets(secrets));
+  return listRootAndAppAccounts(own, rootHosts).accounts.map(
+    ({ username, host }) => `ALTER USER ${quoteAccount(username, host)} ACCOUNT UNLOCK`,
+  );
+}
+
+/** Leaves the agents' accounts with only the passwords of the Secret. */
+export function buildResetAgentPasswordsSql(secrets: AccountSecrets): string[] {
+  const agentAccounts = listAgentAccounts(secrets).accounts.map(
+    ({ username, host }) => `${quoteAccount(username, host)} DISCARD OLD PASSWORD`,
+  );
+  return [
+    buildSetPasswordSql(secrets.system, "localhost"),
+    buildSetPasswordSql(getReplicationAccount(secrets), "%"),
+    `ALTER USER ${agentAccounts.join(", ")}`,
+  ];
 }
 
 /**
@@ -72,13 +101,8 @@ function resetAccounts(
   const obsolete = sourceAccounts.filter(
     (account) => Number(account["remote"]) === 1 || !isInSecrets(account, secrets),
   );
-  const agentAccounts = listAgentAccounts(secrets).accounts.map(
-    ({ username, host }) => `${quoteAccount(username, host)} DISCARD OLD PASSWORD`,
-  );
   return [
-    buildSetPasswordSql(secrets.system, "localhost"),
-    buildSetPasswordSql(getReplicationAccount(secrets), "%"),
-    `ALTER USER ${agentAccounts.join(", ")}`,
+    ...buildResetAgentPasswordsSql(secrets),
     ...lockAccounts(obsolete),
     ...(root === undefined ? [] : buildRootAccountSql(root, rootHosts)),
     ...(app === undefined ? [] : buildAppAccountSql(app)),

@@ -3,7 +3,8 @@ import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 import { createTemporaryDirectory } from "../../../test/kit/temporaryDirectory";
 import type { AccountSecrets } from "../options";
-import { readAccountSecrets, trackPreviousPasswords } from "./secrets";
+import { trackPreviousPasswords } from "./passwordHistory";
+import { readAccountSecrets } from "./secrets";
 
 const system = (password: string, username = "porpoise"): AccountSecrets["system"] => ({
   username,
@@ -17,14 +18,25 @@ test("keeps the names of the agent accounts and tracks each account's previous p
     { system: system("2", "another"), replication: { username: "r", password: "1" } },
     { system: system("2"), replication: { username: "r", password: "2" } },
   ];
-  const secrets = trackPreviousPasswords(() => Promise.resolve(read.shift() ?? { system: system("2") }));
-  const replication = (password: string) => ({ username: "porpoise_repl", password });
-  const first = { system: system("1"), replication: replication("1") };
-  expect([await secrets(), await secrets()]).toEqual([first, first]);
-  const changed = { ...system("2"), previousPassword: "1" };
-  expect(await secrets()).toEqual({ system: changed, replication: replication("1") });
-  const both = { system: changed, replication: { ...replication("2"), previousPassword: "1" } };
-  expect([await secrets(), await secrets()]).toEqual([both, both]);
+  const directory = createTemporaryDirectory();
+  const secrets = trackPreviousPasswords(
+    () => Promise.resolve(read.shift() ?? { system: system("3") }),
+    directory,
+  );
+  const expected = (own: string[], replication: string[]) => ({
+    system: { ...system(own[0] ?? ""), previousPasswords: own.slice(1) },
+    replication: {
+      username: "porpoise_repl",
+      password: replication[0],
+      previousPasswords: replication.slice(1),
+    },
+  });
+  expect([await secrets(), await secrets()]).toEqual([expected(["1"], ["1"]), expected(["1"], ["1"])]);
+  expect(await secrets()).toEqual(expected(["2", "1"], ["1"]));
+  expect(await secrets()).toEqual(expected(["2", "1"], ["2", "1"]));
+  expect(await secrets()).toEqual(expected(["3", "2", "1"], ["3", "2", "1"]));
+  const nextAgent = trackPreviousPasswords(() => Promise.resolve({ system: system("2") }), directory);
+  expect(await nextAgent()).toEqual(expected(["2", "3", "1"], ["2", "3", "1"]));
 });
 
 test("reads root and application passwords byte for byte, and trims names and agent passwords", async () => {

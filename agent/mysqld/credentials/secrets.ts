@@ -10,7 +10,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { MysqlCredentials, AccountSecrets } from "../options";
-import { getReplicationAccount } from "../sql";
+import { trackPreviousPasswords } from "./passwordHistory";
 
 /** @throws Error if the `system` Secret is missing. The root and application Secrets are optional. */
 export async function readAccountSecrets(directory: string): Promise<AccountSecrets> {
@@ -30,6 +30,13 @@ export async function readAccountSecrets(directory: string): Promise<AccountSecr
     app: app === undefined || database === undefined ? undefined : { ...app, database },
   };
 }
+
+/** For a caller without the agent's server, such as a command that runs in the pod. @throws as `readAccountSecrets` */
+export const readSecretsWithHistory = (paths: {
+  readonly secrets: string;
+  readonly runDirectory: string;
+}): Promise<AccountSecrets> =>
+  trackPreviousPasswords(() => readAccountSecrets(paths.secrets), paths.runDirectory)();
 
 const REFRESH_INTERVAL_MS = 5_000;
 
@@ -51,32 +58,6 @@ export function createCachedSecretsReader(
   };
   setInterval(() => void read().catch(() => undefined), intervalMs).unref();
   return () => cached ?? read();
-}
-
-/**
- * Adds the previous passwords of the agents' accounts. Members see a changed Secret up to minutes apart, and
- * only the previous passwords work until the primary has applied it. User names stay as first read, because
- * the accounts are created once and a fence exempts them by name.
- */
-export function trackPreviousPasswords(read: () => Promise<AccountSecrets>): () => Promise<AccountSecrets> {
-  const [system, replication] = [createPasswordTracker(), createPasswordTracker()];
-  return async () => {
-    const secrets = await read();
-    return {
-      ...secrets,
-      system: system(secrets.system),
-      replication: replication(getReplicationAccount(secrets)),
-    };
-  };
-}
-
-function createPasswordTracker(): (account: MysqlCredentials) => MysqlCredentials {
-  let known: MysqlCredentials | undefined;
-  return ({ username, password }) => {
-    if (known === undefined) known = { username, password };
-    else if (password !== known.password) known = { ...known, password, previousPassword: known.password };
-    return known;
-  };
 }
 
 function readAccount(

@@ -3,12 +3,15 @@ import { getErrorMessage } from "../../../utils/errorMessage";
 import { compareAccountDigests, buildAccountDigestsQuery } from "./accountDigests";
 import { isMysqlTablespaceUnencrypted } from "../storage/encryptData";
 import {
+  areAccountsOutdated,
   deletePreservedAccounts,
   loadPreservedAccountsSql,
   getPreservedAccountsPath,
 } from "./preservedAccounts";
 import {
+  buildResetAfterPreservationSql,
   buildResetRestoredAccountsSql,
+  buildUnlockRootAndAppSql,
   SOURCE_CLUSTER_ACCOUNTS_QUERY,
   buildRepairRestoredAccountsSql,
 } from "./restoredAccounts";
@@ -35,23 +38,43 @@ export async function takeOverRestoredAccounts(server: MysqldServer, hasServed: 
 
 /** Runs on the first member only. The others copy the result with the data. */
 async function replaceAccounts(server: MysqldServer): Promise<void> {
-  const { secrets, rootHosts, log } = server.options;
-  await applyPreservedAccounts(server);
+  const { rootHosts, log } = server.options;
+  const secrets = await server.options.secrets();
+  if (await applyPreservedAccounts(server)) {
+    await runUnloggedOnFencedServer(server, buildResetAfterPreservationSql(secrets));
+    return log("applied the current accounts to the restored data");
+  }
   const former = await server.session("control").query(SOURCE_CLUSTER_ACCOUNTS_QUERY);
-  await runUnloggedOnFencedServer(server, buildResetRestoredAccountsSql(await secrets(), rootHosts, former));
+  const areLocked = await mustLockAccounts(server);
+  await runUnloggedOnFencedServer(server, [
+    ...buildResetRestoredAccountsSql(secrets, rootHosts, former),
+    ...(areLocked ? buildUnlockRootAndAppSql(secrets, rootHosts) : []),
+  ]);
   log("applied this cluster's accounts to the restored data", { former });
+  if (areLocked)
+    log(
+      "the current accounts were not available for the data swap, so accounts that were created in SQL are locked; review and unlock them",
+    );
 }
 
-/** Runs after an in-place restore. Skipping it would bring back dropped accounts and replaced passwords. */
-async function applyPreservedAccounts(server: MysqldServer): Promise<void> {
+/** Whether mysqld must start with all accounts locked, because an in-place restore has yet to replace them. */
+export const mustLockAccounts = async ({ options: { hostState, paths } }: MysqldServer): Promise<boolean> =>
+  hostState.bootRecord.hasRestoredPasswords === true && (await areAccountsOutdated(paths));
+
+/**
+ * Runs after an in-place restore. Skipping it would bring back dropped accounts and replaced passwords.
+ * Returns false if no accounts were saved.
+ */
+async function applyPreservedAccounts(server: MysqldServer): Promise<boolean> {
   const { secrets, paths } = server.options;
   const query = (statement: string) => server.session("control").query(statement);
   try {
     const context = { query, secrets: await secrets(), datadir: paths.datadir };
     const statements = await loadPreservedAccountsSql(context);
     if (statements.length > 0) await runUnloggedOnFencedServer(server, statements);
+    return statements.length > 0;
   } catch (cause) {
-    const remedy = `To start with the accounts of the backup instead, delete ${getPreservedAccountsPath(paths)} in the pod`;
+    const remedy = `To start with the accounts of the backup instead, which are then locked, delete ${getPreservedAccountsPath(paths)} in the pod`;
     throw new Error(`${getErrorMessage(cause)}. ${remedy}`, { cause });
   }
 }

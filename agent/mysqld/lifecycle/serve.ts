@@ -9,6 +9,10 @@ import { sleep } from "../../runtime/sleep";
 import { OUT_OF_MEMORY_EXIT, summariseStartFailure } from "../../../api/wire/startFailure";
 import { SYSTEM_TIME_ZONE_FLAG, DISABLE_NATIVE_AIO_FLAG } from "../config/config";
 import { buildPolicyExemptionSql } from "../credentials/accountPolicies";
+import { SET_SESSION_OPTIONS_SQL } from "../connections/connect";
+import { buildLockOutdatedAccountsSql } from "../credentials/preservedAccounts";
+import { buildResetAgentPasswordsSql } from "../credentials/restoredAccounts";
+import { mustLockAccounts } from "../credentials/takeOverAccounts";
 import { readLastGoodConfig } from "../config/lastGoodOptions";
 import { buildRedoChecksumArgs } from "../config/redoChecksums";
 import type { MysqldServer } from "../server";
@@ -59,7 +63,10 @@ export async function startMysqldAndLogIn(server: MysqldServer): Promise<void> {
       if (!isLoginRejected(error) && !isMissingGrantTables(error)) throw error;
       return restartWithRepairedAccounts(server, getErrorMessage(error), extraArgs);
     };
-  await startWithAioFallback(server).catch(repairWith()).catch(repairWith(FORCE_UPGRADE_FLAG));
+  const started = (await mustLockAccounts(server))
+    ? startWithRepairedAccounts(server, [])
+    : startWithAioFallback(server);
+  await started.catch(repairWith()).catch(repairWith(FORCE_UPGRADE_FLAG));
 }
 
 async function startWithAioFallback(server: MysqldServer, ...extraArgs: readonly string[]): Promise<void> {
@@ -97,6 +104,16 @@ async function restartWithRepairedAccounts(
     "the agent cannot log in to mysqld; restarting mysqld to repair the agent's accounts from the Secret",
     { why },
   );
+  await server.kill();
+  await server.waitUntilExited();
+  await startWithRepairedAccounts(server, extraArgs);
+}
+
+/**
+ * mysqld runs the file before it accepts connections. `offline_mode` would not keep out an outdated account or
+ * password that has CONNECTION_ADMIN.
+ */
+async function startWithRepairedAccounts(server: MysqldServer, extraArgs: readonly string[]): Promise<void> {
   const secrets = await server.options.secrets();
   const { system } = secrets;
   const own = listAgentAccounts(secrets);
@@ -111,9 +128,14 @@ async function restartWithRepairedAccounts(
       own,
       own.accounts.map(({ username: user, host }) => ({ user, host })),
     ),
+    ...((await mustLockAccounts(server))
+      ? [
+          SET_SESSION_OPTIONS_SQL,
+          ...buildResetAgentPasswordsSql(secrets),
+          ...buildLockOutdatedAccountsSql(secrets),
+        ]
+      : []),
   ];
-  await server.kill();
-  await server.waitUntilExited();
   await writeFile(file, `${statements.join(";\n")};\n`, { mode: 0o600 });
   try {
     await startWithAioFallback(server, `--init-file=${file}`, ...extraArgs);

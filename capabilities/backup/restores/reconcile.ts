@@ -6,6 +6,7 @@ import { randomUUID } from "node:crypto";
 import {
   type InactiveData,
   INACTIVE_DATA,
+  type RestoreSwapRequest,
   SWAP_DATA_MISSING,
   type InPlaceRestoreRefusal,
   type InPlaceRestoreResponse,
@@ -284,15 +285,22 @@ async function abandonSwap(
   return finishRestore(store, restore, { phase: "Failed", message });
 }
 
-async function requestSwap({ context, store }: RestoreContext, restore: MySQLRestore): Promise<void> {
-  const { instance = "", swap: { clusterId = "" } = {} } = restore.status ?? {};
-  const follows = restore.spec.followed === true && selectDataToSwapIn(restore) === INACTIVE_DATA.restored;
-  const response = await sendToAgent(context, restore, {
+function buildSwapRequest(restore: MySQLRestore): RestoreSwapRequest {
+  const { clusterId = "", failure } = restore.status?.swap ?? {};
+  const take = selectDataToSwapIn(restore);
+  const follows = restore.spec.followed === true && take === INACTIVE_DATA.restored;
+  return {
     step: "swap",
-    take: selectDataToSwapIn(restore),
+    take,
     clusterId,
     ...(follows && { follows }),
-  });
+    ...(failure !== undefined && { isRollback: true }),
+  };
+}
+
+async function requestSwap({ context, store }: RestoreContext, restore: MySQLRestore): Promise<void> {
+  const { instance = "" } = restore.status ?? {};
+  const response = await sendToAgent(context, restore, buildSwapRequest(restore));
   // The request may or may not have arrived, so it is repeated until the agent responds.
   if ("unreachable" in response)
     return recordRestoreWait(store, restore, `${instance} to swap its data: ${response.unreachable}`);

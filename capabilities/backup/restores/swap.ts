@@ -27,7 +27,7 @@ export interface DataSwapInput {
 /** `reason` is a complete clause without a full stop. */
 export type DataSwapStep =
   | { readonly action: "wait"; readonly waitsFor: string }
-  /** Switch over to the restoring member, so that the data it sets aside contains every commit. */
+  /** Switch over to the restoring member, so that it has every commit and the current accounts. */
   | { readonly action: "transfer"; readonly from: string }
   /** Allow no primary from now on. */
   | { readonly action: "close" }
@@ -72,7 +72,7 @@ export function getPendingClusterId(
 /** Closes the cluster only when every electable member responds, so that the downtime lasts only seconds. */
 export function decideStepBeforeDataSwap(situation: DataSwapInput): DataSwapStep {
   const { restore, instances, members, blockingActivity, now } = situation;
-  const { leader, electable } = members;
+  const { electable } = members;
   const { instance = "", swap } = restore.status ?? {};
   if (blockingActivity !== undefined) return wait(blockingActivity);
   const lastMs = Date.parse(swap?.closedTime ?? "");
@@ -88,7 +88,18 @@ export function decideStepBeforeDataSwap(situation: DataSwapInput): DataSwapStep
     return wait(
       `${joinInstanceNames(silent)} to respond, because every instance must acknowledge the data swap`,
     );
-  if (selectDataToSwapIn(restore) === INACTIVE_DATA.previous) return { action: "close" };
+  return decideSwitchover(restore, members, instance);
+}
+
+function decideSwitchover(
+  restore: MySQLRestore,
+  { leader, electable }: ClusterMembers,
+  instance: string,
+): DataSwapStep {
+  const canLead =
+    leader !== undefined && electable.some(({ name, member }) => name === instance && member?.ready === true);
+  // A revert takes the accounts from the last primary, but does not wait for a member that cannot become it.
+  if (selectDataToSwapIn(restore) === INACTIVE_DATA.previous && !canLead) return { action: "close" };
   if (leader === undefined) return wait("a primary");
   return leader.name === instance ? { action: "close" } : { action: "transfer", from: leader.name };
 }

@@ -1,5 +1,5 @@
 /** Reads and stops the binary log dump threads of the local mysqld. */
-import { connectToMysqld } from "../../../mysqld/connections/connect";
+import { connectAsAgent } from "../../../mysqld/credentials/passwordHistory";
 import { readAgentUsernames } from "../../../mysqld/clients/gate";
 import { parseProcesslistRow } from "../../../mysqld/clients/processlist";
 import type { MysqldServer } from "../../../mysqld/server";
@@ -94,8 +94,7 @@ const createTimeoutError = (): Error => new Error("mysqld did not respond to the
  * This request names an invalid position, so it fails directly afterwards and reads nothing.
  */
 async function requestDumpAs(server: MysqldServer, uuid: string): Promise<void> {
-  const { username: user, password } = (await server.options.secrets()).system;
-  const client = await connectToMysqld({ socketPath: server.options.paths.socket, user, password });
+  const client = await connectAsAgent(server.options.paths.socket, await server.options.secrets());
   try {
     await client.query("SET @replica_uuid = ?", [uuid]);
     const request = requestBinlogDump(client, 0);

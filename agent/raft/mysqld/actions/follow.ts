@@ -13,6 +13,7 @@ import type { MysqldAction } from "../../core/types";
 import { hasApplierFailed } from "../applierFailure";
 import { REMOVE_COMMIT_SIZE_LIMIT_SQL } from "../commitLimit";
 import { setReplicationDelay } from "../delay";
+import { listPasswords } from "../../../mysqld/credentials/passwordHistory";
 import type { MysqlCredentials } from "../../../mysqld/options";
 import { queryPeerGtids } from "../peerMysqld";
 import {
@@ -282,14 +283,14 @@ async function runWhileApplierWaits(
 }
 
 /**
- * Returns a function that builds START REPLICA, alternating between the current and the previous password.
+ * Returns a function that builds START REPLICA, with each known password in turn.
  * The primary applies a changed Secret only once its own pod has received it.
  */
 function createReceiverStarter(server: MysqldServer, account: MysqlCredentials): () => string {
-  let passwords = [account.password, account.previousPassword ?? account.password] as const;
+  const passwords = listPasswords(account);
+  let attempts = 0;
   return () => {
-    const [password, other] = passwords;
-    passwords = [other, password];
+    const password = passwords[attempts++ % passwords.length] ?? account.password;
     server.receiverPassword = password;
     return buildStartReceiverSql({ ...account, password });
   };

@@ -2,7 +2,13 @@
  * When the system accounts' Secret changes, members see it at different times, and stopped members miss it.
  * Throughout, every agent must reach its mysqld and the other members.
  */
+import { rmSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { connectToPeer } from "../../../../agent/raft/mysqld/peerMysqld";
+import {
+  getPasswordHistoryPath,
+  trackPreviousPasswords,
+} from "../../../../agent/mysqld/credentials/passwordHistory";
 import type { AccountSecrets } from "../../../../agent/mysqld/options";
 import { getReplicationAccount } from "../../../../agent/mysqld/sql";
 import type { RaftEvent, MysqldAction } from "../../../../agent/raft/core/types";
@@ -82,7 +88,7 @@ test("a receiver with an outdated password is reported as lost and reconnects", 
 });
 
 test("a member that missed the password changes starts fenced with the current Secret and no errant transaction", async () => {
-  lateMember = await lab.memberWithData(3);
+  lateMember = await lab.memberWithData(3, { limits: { secretPropagationMs: 500 } });
   await lateMember.setSecrets(buildSecrets("third")).startMysqld(0);
   expect([
     await acceptsPasswords(lateMember, buildSecrets("third")),
@@ -98,7 +104,8 @@ test("a member that missed the password changes starts fenced with the current S
 test("a replica that knows only the new password can connect even while commits wait for it", async () => {
   for (const member of [follower, lateMember]) await member.run(1, { name: "stopReceiver" });
   await follower.mysql.stop({ clean: false, limitMs: 0 });
-  await follower.setSecrets(buildSecrets("fourth")).attach(); // The new agent has never seen the third password.
+  rmSync(getPasswordHistoryPath(follower.options.paths.runDirectory)); // A new pod has never seen the third password.
+  await follower.setSecrets(buildSecrets("fourth")).attach();
   await follower.startMysqld(1);
   expect(await follower.tryRun(1, followAction)).toMatchObject({ type: "failed" });
   leader.setSecrets(buildSecrets("fourth"));
@@ -109,4 +116,65 @@ test("a replica that knows only the new password can connect even while commits 
   );
   await waitUntil("the leader's accounts", () => acceptsPasswords(leader, buildSecrets("fourth")));
   expect(await acceptsPasswords(leader, buildSecrets("third"))).toBe(true); // Some pods may still have the previous Secret.
+});
+
+const agentCanLogIn = (member: LabMember): Promise<boolean> =>
+  killSessions(member, "user = 'porpoise'").then(() =>
+    waitUntil(
+      "the agent's login",
+      () =>
+        member.mysql.diagnosticsSession.runBatch(["SELECT 1"], 5_000).then(
+          () => true,
+          () => false,
+        ),
+      20_000,
+    ).then(
+      () => true,
+      () => false,
+    ),
+  );
+
+async function changePasswords(password: string, members: readonly LabMember[]): Promise<void> {
+  for (const member of members) await member.setSecrets(buildSecrets(password)).mysql.listOwnUsers();
+  await waitUntil("the leader", () => acceptsPasswords(leader, buildSecrets(password)));
+}
+
+test("the agent of a replica that has applied none of three changes still logs in, also after a restart", async () => {
+  await waitUntil("the replica", () => acceptsPasswords(follower, buildSecrets("fourth")));
+  await sql(follower, "STOP REPLICA SQL_THREAD");
+  for (const password of ["fifth", "sixth", "seventh"]) await changePasswords(password, [leader, follower]);
+  expect(await acceptsPasswords(follower, buildSecrets("fifth"))).toBe(false);
+  expect(await agentCanLogIn(follower)).toBe(true);
+  await follower.attach();
+  expect(await agentCanLogIn(follower)).toBe(true);
+  const peer = await connectToPeer(
+    {
+      ...leader.options,
+      secrets: trackPreviousPasswords(leader.options.secrets, leader.options.paths.runDirectory),
+    },
+    follower.id,
+  );
+  peer.connection.destroy();
+  expect(peer.password).toBe("fourth of the replicas");
+});
+
+test("a replica that applies passwords which its pod never saw is restarted, without an errant transaction", async () => {
+  const from = lateMember.events.length;
+  const { username, password } = getReplicationAccount(buildSecrets("seventh"));
+  const run = (statement: string) => lateMember.mysql.diagnosticsSession.runBatch([statement], 20_000);
+  await run(`START REPLICA USER='${username}' PASSWORD='${password}'`);
+  await waitUntil(
+    "the agent to stop mysqld",
+    async () => {
+      await killSessions(lateMember, "user = 'porpoise'").catch(() => undefined);
+      await run("SELECT 1").catch(() => undefined);
+      return lateMember.events.slice(from).some(({ type }) => type === "mysqldExited");
+    },
+    { limitMs: MYSQLD_BOOT_TIMEOUT_MS, intervalMs: 200 },
+  );
+  await lateMember.startMysqld(1);
+  expect(await agentCanLogIn(lateMember)).toBe(true);
+  const [own] = await sql(lateMember, "SELECT @@gtid_executed gtids");
+  const errant = `SELECT GTID_SUBTRACT('${String(own?.["gtids"])}', @@gtid_executed) errant`;
+  expect(await sql(leader, errant)).toEqual([{ errant: "" }]);
 });

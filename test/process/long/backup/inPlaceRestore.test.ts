@@ -13,7 +13,13 @@ import {
   prepareRestoreJobConfig,
   startBackupJobProcess,
 } from "../../../kit/backup/backupJob";
-import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../../../kit/process/cluster";
+import {
+  LoopbackCluster,
+  LOOPBACK_PORTS,
+  TEST_MYSQL_ACCOUNTS,
+  type LoopbackInstance,
+} from "../../../kit/process/cluster";
+import { requestSwitchover } from "../../../kit/process/switchover";
 import { waitUntil } from "../../../kit/waits";
 import { InPlaceRestoreDriver } from "../../../kit/backup/inPlaceRestoreDriver";
 import {
@@ -29,6 +35,7 @@ let cluster: LoopbackCluster;
 let stagingInstance: LoopbackInstance;
 let before: UniqueIdWriter;
 let sinceBackup: UniqueIdWriter;
+let backupPath: string;
 let restoreDriver: InPlaceRestoreDriver;
 
 beforeAll(async () => {
@@ -55,12 +62,18 @@ async function countRowsPerMember(label: string): Promise<number[]> {
 
 const expectedCounts = ({ acks }: UniqueIdWriter): number[] => cluster.instances.map(() => acks.length);
 
-/** Creates the three accounts that the backup contains. */
+/** Creates the accounts that the backup contains. */
 const ACCOUNTS = [
   "CREATE USER dropped IDENTIFIED BY 'first'",
   "CREATE USER changed IDENTIFIED BY 'first'",
   "CREATE USER definer IDENTIFIED BY 'first'",
   "GRANT SELECT ON app.* TO dropped, changed, definer",
+  "ALTER USER definer IDENTIFIED BY 'second' RETAIN CURRENT PASSWORD",
+  "CREATE USER `mysql.dropped` IDENTIFIED BY 'first'",
+  "CREATE USER moved@'10.%' IDENTIFIED BY 'first'",
+  "GRANT SELECT ON app.* TO moved@'10.%'",
+  "GRANT definer TO moved@'10.%'",
+  "CREATE DEFINER=moved@'10.%' VIEW app.one AS SELECT 1",
   "CREATE ROLE readers",
   "CREATE DEFINER=definer SQL SECURITY DEFINER VIEW app.some AS SELECT id FROM app.ids LIMIT 1",
 ];
@@ -68,7 +81,8 @@ const ACCOUNTS = [
 const LATER_ACCOUNT_CHANGES = [
   "DROP USER dropped",
   "ALTER USER changed IDENTIFIED BY 'second'",
-  "DROP USER definer",
+  "DROP USER definer, `mysql.dropped`, moved@'10.%'",
+  "CREATE USER moved IDENTIFIED BY 'second'",
   "CREATE USER later IDENTIFIED BY 'first' WITH MAX_USER_CONNECTIONS 7",
   "GRANT readers TO later",
   "SET DEFAULT ROLE readers TO later",
@@ -80,9 +94,18 @@ async function onPrimary(statements: readonly string[]): Promise<void> {
   for (const statement of statements) await primary.sql(statement);
 }
 
+async function switchTo(target: LoopbackInstance): Promise<void> {
+  const primary = await cluster.waitForPrimary({ limitMs: 120_000 });
+  if (primary !== target) await requestSwitchover(primary, target.name);
+  await waitUntil(
+    `${target.name} to be the primary`,
+    async () => (await cluster.waitForPrimary()) === target,
+  );
+}
+
 /** Lists the combinations of user and password that can log in. */
 async function listWorkingLogins(): Promise<string[]> {
-  const tries = ["dropped", "changed", "definer", "later"].flatMap((user) =>
+  const tries = ["dropped", "mysql.dropped", "changed", "definer", "later", "app"].flatMap((user) =>
     ["first", "second"].map(async (password) => {
       const login = {
         host: stagingInstance.host,
@@ -105,6 +128,7 @@ test("stages a backup alongside the active data without interrupting writers", a
   const store = getDirectoryStore(cluster);
   const backup = prepareBackupJobConfig(cluster, stagingInstance, { store, uid: "11111111" });
   expect((await startBackupJobProcess(cluster.directory, "backup", backup).exit).code).toBe(0);
+  backupPath = backup.path;
   sinceBackup = await write("since");
   await onPrimary(LATER_ACCOUNT_CHANGES);
   await stagingInstance.sql("SET GLOBAL super_read_only=OFF").catch(() => undefined);
@@ -117,7 +141,7 @@ test("stages a backup alongside the active data without interrupting writers", a
   await writer.stop();
   expect({ code, result }).toMatchObject({
     code: 0,
-    result: { path: backup.path, accounts: ["changed@%", "definer@%", "dropped@%"] },
+    result: { path: backup.path, accounts: expect.arrayContaining(["changed@%", "definer@%", "dropped@%"]) },
   });
   expect(listStagedFiles()).toEqual(["prepared", "prepared.json"]);
   expect(writer.errors).toEqual([]);
@@ -169,6 +193,17 @@ test("an in-place restore keeps the current accounts and passwords", async () =>
   await onPrimary(["DROP USER later", "ALTER USER changed IDENTIFIED BY 'first'"]);
 });
 
+test("a dropped definer has no password, is nobody's role and shares no grant with a namesake", async () => {
+  const attribute =
+    "SELECT attribute->>'$.porpoise_closed' closed FROM information_schema.user_attributes WHERE user = 'definer'";
+  expect(await stagingInstance.sql(attribute)).toEqual([{ closed: "true" }]);
+  expect(await stagingInstance.sql("SELECT 1 FROM mysql.role_edges WHERE from_user = 'definer'")).toEqual([]);
+  expect(await stagingInstance.sql("SELECT 1 FROM mysql.db WHERE user = 'moved'")).toEqual([]);
+  await onPrimary(["ALTER USER definer ACCOUNT UNLOCK"]);
+  expect(await listWorkingLogins()).toEqual(["changed: first"]);
+  await onPrimary(["ALTER USER definer ACCOUNT LOCK"]);
+});
+
 test("an abandoned revert is undone by its member, which loses no write and keeps the pre-restore data", async () => {
   const earlier = await write("earlier");
   const clusterId = await restoreDriver.requestSwap("former");
@@ -194,7 +229,9 @@ test("an abandoned revert is undone by its member, which loses no write and keep
 });
 
 test("reverting an in-place restore recovers every row, even if the member is killed partway", async () => {
-  await stagingInstance.sql("SELECT 1");
+  await switchTo(stagingInstance);
+  // The controller replaces a password in MySQL before the kubelet updates the mounted Secret.
+  await onPrimary(["ALTER USER app IDENTIFIED BY 'second'"]);
   const clusterId = await restoreDriver.requestSwap("former");
   await waitUntil("the order is on the volume", () => existsSync(join(data(), "restore/order.json")));
   await stagingInstance.kill(); // Kills the entire pod.
@@ -205,7 +242,13 @@ test("reverting an in-place restore recovers every row, even if the member is ki
     [0, 0, 0],
     expectedCounts(sinceBackup),
   ]);
-  expect(await listWorkingLogins()).toEqual(["changed: first"]);
+  await waitUntil(
+    "the accounts to be provisioned",
+    async () => (await stagingInstance.status()).accountsDue !== true,
+  );
+  expect(await listWorkingLogins()).toEqual(["changed: first", "app: second"]);
+  await expect(stagingInstance.connect()).rejects.toThrow("Access denied");
+  await onPrimary([`ALTER USER app IDENTIFIED BY '${TEST_MYSQL_ACCOUNTS.app.password}'`]);
   expect(listStagedFiles()).toEqual(["undone"]);
   expect(await restoreDriver.sendRequest({ step: "discard", what: "former" })).toEqual({
     status: 200,
@@ -219,4 +262,24 @@ test("reverting an in-place restore recovers every row, even if the member is ki
     writers,
   );
   expect([Object.values(lostByInstance), divergentInstances]).toEqual([[0, 0, 0], []]);
+});
+
+test("a revert on a member that may lack account changes locks the earlier accounts", async () => {
+  await switchTo(stagingInstance);
+  await onPrimary([`CREATE USER later IDENTIFIED BY 'first' ATTRIBUTE '{"porpoise": "retail/later"}'`]);
+  const config = prepareRestoreJobConfig(cluster, {
+    store: getDirectoryStore(cluster),
+    path: backupPath,
+    data: data(),
+    beside: true,
+  });
+  expect((await startBackupJobProcess(cluster.directory, "restore", config).exit).code).toBe(0);
+  await restoreDriver.swap("prepared");
+  await switchTo(cluster.instances.find((one) => one !== stagingInstance) as LoopbackInstance);
+  await onPrimary(["DROP USER changed, later"]);
+  await restoreDriver.swap("former");
+  expect(await listWorkingLogins()).toEqual([]);
+  await stagingInstance.waitForApplicationLogin();
+  await onPrimary(["ALTER USER changed, later ACCOUNT UNLOCK"]);
+  expect(await listWorkingLogins()).toEqual(["changed: first"]);
 });
