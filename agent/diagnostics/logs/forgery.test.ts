@@ -105,5 +105,9 @@ test("Porpoise's sessions stay out of the log when a restarted server reuses a c
   startedAt = "2026-12-23T02:00:00Z";
   connected = { 8: "porpoise" };
   await write(DROP, login(8, "porpoise", startedAt), entry(8, "Query", "STOP REPLICA", startedAt));
-  expect(printed.map(({ user, command }) => `${user} ${command}`)).toEqual(["app Connect", "app Query"]);
+  expect(printed.map(({ user, command }) => `${user} ${command}`)).toEqual([
+    "app Connect",
+    "app Query",
+    "app Login",
+  ]);
 });

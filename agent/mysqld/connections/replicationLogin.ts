@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { Connection } from "mysql2/promise";
 import type { ManagedMysqldOptions, MysqlCredentials } from "../options";
 import { connectToMysqld } from "./connect";
-import { ER_ACCESS_DENIED, getMysqlErrorNumber } from "./session";
+import { logInWithKnownPassword } from "./session";
 
 export interface ReplicationLogin {
   readonly connection: Connection;
@@ -12,11 +12,11 @@ export interface ReplicationLogin {
   readonly password: string;
 }
 
-/** Falls back to the previous password. @throws the connection's or the server's error */
+/** Falls back to earlier passwords. @throws the connection's or the server's error */
 export async function connectAsReplicationAccount(
   { paths: { agentTls } }: Pick<ManagedMysqldOptions, "paths">,
   address: { readonly host: string; readonly port: number },
-  { username: user, password: current, previousPassword }: MysqlCredentials,
+  account: MysqlCredentials,
 ): Promise<ReplicationLogin> {
   const file = (name: string): Promise<Buffer> => readFile(join(agentTls ?? "", name));
   const ssl =
@@ -24,11 +24,8 @@ export async function connectAsReplicationAccount(
       ? { rejectUnauthorized: false } // The account requires TLS even without certificates.
       : { ca: await file("ca.crt"), cert: await file("tls.crt"), key: await file("tls.key") };
   const logIn = async (password: string): Promise<ReplicationLogin> => ({
-    connection: await connectToMysqld({ ...address, user, password, ssl }),
+    connection: await connectToMysqld({ ...address, user: account.username, password, ssl }),
     password,
   });
-  return logIn(current).catch((error: unknown) => {
-    if (previousPassword === undefined || getMysqlErrorNumber(error) !== ER_ACCESS_DENIED) throw error;
-    return logIn(previousPassword);
-  });
+  return logInWithKnownPassword(account, logIn);
 }

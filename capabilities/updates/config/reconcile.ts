@@ -101,10 +101,15 @@ const filterOptions = <Value>(
 ): Record<string, Value> =>
   Object.fromEntries(Object.entries(options).filter(([name, value]) => isIncluded(name, value)));
 
-const buildMetadata = ({ cluster, name, namespace }: ClusterContext, objectName: string) => ({
+const buildMetadata = (
+  { cluster, name, namespace }: ClusterContext,
+  objectName: string,
+  annotations?: Record<string, string>,
+) => ({
   name: objectName,
   namespace,
   labels: buildClusterLabels(name, "config"),
+  ...(annotations && { annotations }),
   ownerReferences: [buildClusterOwnerReference(cluster)],
 });
 
@@ -126,10 +131,9 @@ export function buildMyCnfConfigMap(
   return {
     apiVersion: "v1",
     kind: "ConfigMap",
-    metadata: {
-      ...buildMetadata(context, resourceNames.configMap(context.name)),
-      annotations: { [ANNOTATION.revision]: revision },
-    },
+    metadata: buildMetadata(context, resourceNames.configMap(context.name), {
+      [ANNOTATION.revision]: revision,
+    }),
     data: renderFiles(cluster, files, { inMyCnf, inCache: isPublic }),
   };
 }
