@@ -152,12 +152,19 @@ describe("restore request", () => {
     expect(posted).toEqual([{ type: "shutdown" }]);
   });
 
-  test("is rejected if the accounts cannot be read, unless it is a rollback", async () => {
+  test("is rejected if the accounts cannot be read, except for a revert, which locks the accounts", async () => {
     keep = () => Promise.reject(new Error("no answer"));
     const swap = (take: string) => handler.handle({ step: "swap", take, clusterId: ID });
     const reason = "failed to read the current accounts: no answer";
     expect(await swap("prepared")).toEqual({ status: 409, reason });
     mkdirSync(join(volume, "restore/former"));
     expect(await swap("former")).toEqual({ done: false });
+    expect(existsSync(join(volume, "restore/accounts-outdated"))).toBe(true);
+  });
+
+  test("leaves the previous accounts alone if the restored data never served", async () => {
+    mkdirSync(join(volume, "restore/former"));
+    await handler.handle({ step: "swap", take: "former", clusterId: ID, isRollback: true });
+    expect([posted.length, existsSync(join(volume, "restore/accounts-outdated"))]).toEqual([1, false]);
   });
 });

@@ -452,6 +452,20 @@ describe("concluding an in-place restore", () => {
     expect(harness.listAgentRequests.at(-1)).toBe("discard former of shop-1");
   });
 
+  test("a revert switches over to the restoring member, for the current accounts, unless it is unhealthy", async () => {
+    await prepareAndSwap();
+    harness.openMembers("shop-0");
+    harness.changeRestore("back", { conclude: "revert" });
+    await harness.reconcile();
+    expect([harness.describeRestore("back"), harness.isClosed()]).toEqual([
+      expect.stringMatching(/Waiting for .*shop-1/),
+      false,
+    ]);
+    harness.agents.updateMember("shop-1", { mysqld: "down", ready: false });
+    await harness.reconcile();
+    expect(harness.getRestore("back").status?.phase).toBe("Swapping");
+  });
+
   test("deleting an unconcluded restore keeps the pre-restore data and reports its location", async () => {
     await prepareAndSwap();
     harness.changeRestore("back", {}, "2026-11-21T13:00:00Z");
