@@ -21,6 +21,11 @@ test("the text format prefixes each line with the name of its process or log", (
   );
 });
 
+test("omits the value of an option that mysqld ignores", () => {
+  const line = new PodLogFormatter(names, file).formatLine("mysqld", "unknown variable 'loose_pwd=a'b'.");
+  expect(line).toBe("mysqld | unknown variable 'loose_pwd'.");
+});
+
 test("the JSON format applies to every process and survives a restart", async () => {
   const first = new PodLogFormatter(names, file);
   first.set({ json: true, errorsOff: false });

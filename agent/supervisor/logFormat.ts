@@ -59,8 +59,10 @@ export class PodLogFormatter {
   }
 
   /** Formats a line. Returns undefined if the line is suppressed. */
-  formatLine(program: ProcessName, line: string): string | undefined {
+  formatLine(program: ProcessName, text: string): string | undefined {
     if (program === "mysqld" && this.settings.errorsOff) return undefined;
+    // mysqld warns at every start about a `loose_` option that it lacks, and its value may come from a Secret.
+    const line = program === "mysqld" ? text.replace(/(unknown variable 'loose[_-][^=']*)=.*'/, "$1'") : text;
     if (!this.settings.json) return `${QUERY_LOG_LINE.exec(line)?.[1] ?? program} | ${line}`;
     if (program === "agent" && line.startsWith("{") && line.endsWith("}")) return this.formatAgentLine(line);
     return JSON.stringify(
