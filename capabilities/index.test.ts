@@ -18,7 +18,7 @@ test("each kind has one mutating and two validating Pepr bindings, in the capabi
     );
   const expected = [
     ["core MySQLCluster", "CREATEORUPDATE"],
-    ["accounts MySQLUser", "CREATE"],
+    ["accounts MySQLUser", "CREATEORUPDATE"],
     ["accounts MySQLDatabase", "CREATE"],
     ["backup MySQLBackup", "CREATEORUPDATE"],
     ["backup MySQLBackupSchedule", "CREATE"],
