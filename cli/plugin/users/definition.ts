@@ -17,7 +17,7 @@ export interface ShownDefinition {
 export interface RoutineGrant {
   readonly user: string;
   readonly host: string;
-  /** The value of mysql.procs_priv.proc_priv. */
+  /** Separated by commas, with "Grant" for GRANT OPTION. */
   readonly privileges: string;
 }
 

@@ -59,7 +59,7 @@ test.each(["app", "root"])(
     cli.onSleep = () => {
       const secret = cli.api.find<Secret>(`Secret retail/${name}`)!;
       const annotations = {
-        [ANNOTATION.compromiseHandled]: secret.metadata.annotations![ANNOTATION.compromised]!,
+        [ANNOTATION.compromiseHandled]: secret.metadata.annotations![ANNOTATION.compromised],
       };
       cli.api.put({ ...secret, metadata: { ...metadata, annotations } });
     };
