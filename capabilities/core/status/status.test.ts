@@ -202,7 +202,7 @@ test("reports a shared MySQL startup error once, with a remedy", () => {
 test("reports connection exhaustion on the primary in the Available condition", () => {
   const crowd = "the connection limit has been reached (40), so new connections are rejected";
   expect(available(instances({ ...primary, crowd }, replica))).toMatch(
-    /^shop-0 is accepting writes in term 1, but the connection limit .* CALL porpoise\.kill_connection\(id\) in "kubectl porpoise sql --as root"\.$/,
+    /^shop-0 is accepting writes in term 1, but the connection limit .* CALL porpoise\.kill_connection\(id\)\.$/,
   );
 });
 

@@ -202,7 +202,7 @@ const describeBlockedWrites = ({ writesBlocked }: MemberStatus): string =>
 const describeConnectionExhaustion = ({ crowd }: MemberStatus): string =>
   crowd === undefined
     ? ""
-    : `, but ${crowd}. Increase max_connections, or close connections with CALL porpoise.kill_connection(id) in "kubectl porpoise sql --as root"`;
+    : `, but ${crowd}. Increase max_connections, or close connections as root with CALL porpoise.kill_connection(id)`;
 
 /**
  * True when one more failure would not stop writes. With emptyDir storage, the message also warns of data
