@@ -26,6 +26,10 @@ import {
   REPLICATION_PORT_PRIVILEGE,
 } from "../../mysqld/connections/replicationPort";
 import { buildLiftProcedure } from "../../mysqld/connections/connectionLimitLift";
+import { quoteString } from "../../../api/mysql/quote";
+import { limitLockWaits } from "../../mysqld/connections/briefLockWaits";
+import { COMPROMISED_HASHES_ATTRIBUTE } from "../users/mysqlAccounts";
+import { parseUserAttributes } from "../users/passwordPolicy";
 import { hasForeignGrantTables } from "../../mysqld/credentials/foreignTables";
 import {
   DELETE_STALE_ACCOUNT_DIGESTS_SQL,
@@ -284,13 +288,31 @@ async function upgradeAccountOptions(
 }
 
 async function provisionItem(server: MysqldServer, session: MysqlSession, item: SystemItem): Promise<void> {
+  if (await hasCompromisedPassword(session, item))
+    return server.options.log("ignoring a password that was withdrawn as compromised", {
+      account: item.name,
+    });
   await assertReplicasCanAcknowledge(server, session);
   await restorePreviousPassword(server, item);
   const statements = await withoutKnownPassword(session, item);
   for (const statement of [...statements, await buildWriteAccountDigestSql(item)])
-    await session.query(statement, QUERY_TIMEOUT_MS);
+    await limitLockWaits(session).query(statement, QUERY_TIMEOUT_MS);
   const { kind = "account", name } = item;
   server.options.log(`provisioned the ${kind}`, { [kind]: name });
+}
+
+/** The mounted Secret can still have such a password, and a Secret that the user manages keeps it. */
+async function hasCompromisedPassword(session: MysqlSession, { login }: SystemItem): Promise<boolean> {
+  if (login === undefined) return false;
+  const rows = await session.query(
+    `SELECT User_attributes attributes FROM mysql.user WHERE user = ${quoteString(login.username)}`,
+    QUERY_TIMEOUT_MS,
+  );
+  return rows
+    .flatMap(
+      ({ attributes }) => parseUserAttributes(attributes).metadata?.[COMPROMISED_HASHES_ATTRIBUTE] ?? [],
+    )
+    .some((hash) => matchesPasswordHash(String(hash), login.password));
 }
 
 /**

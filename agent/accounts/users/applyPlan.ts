@@ -19,8 +19,6 @@ import { findLockHolder, type LockHolder } from "./lockHolder";
 
 type Session = Pick<MysqlSession, "query" | "batch">;
 
-/** Clients queue behind a statement that waits for a metadata lock. This is the shortest wait that MySQL offers. */
-const LIMIT_LOCK_WAITS_SQL = "SET SESSION lock_wait_timeout=1, innodb_lock_wait_timeout=1";
 /** Errors from repeating CREATE USER, DROP USER, CREATE DATABASE, DROP DATABASE or REVOKE. */
 const ALREADY_APPLIED_ERRORS: readonly (number | undefined)[] = [1396, 1007, 1008, 1141, 1147, 1403];
 
@@ -39,13 +37,6 @@ export interface BlockedChange {
   /** The databases in which the statement takes locks. */
   readonly databases: readonly string[];
   readonly holder: LockHolder | undefined;
-}
-
-/** Returns a view of the session whose statements wait only briefly for locks. */
-export function limitLockWaits(session: Session): Session {
-  const batch: Session["batch"] = async (statements, limitMs) =>
-    (await session.batch([LIMIT_LOCK_WAITS_SQL, ...statements], limitMs)).slice(1);
-  return { batch, query: async (sql, limitMs) => (await batch([sql], limitMs))[0] ?? [] };
 }
 
 export const listStatements = ({ sql, followUpSql }: DeclaredStateChange): string[] =>

@@ -44,11 +44,13 @@ const STATEMENTS = {
 };
 const PRIVILEGES = Object.keys(STATEMENTS) as (keyof typeof STATEMENTS)[];
 
-const GRANT = fc.record({
+const ANY_GRANT = fc.record({
   name: fc.oneof({ arbitrary: text(["a", "b", "x", "_", "%", "%"], 4), weight: 9 }, fc.constant("*")),
   table: fc.constantFrom("*", "*", "*", "t"),
   privilege: fc.constantFrom(...PRIVILEGES),
 });
+/** A pattern that matches `mysql` may only read. */
+const GRANT = ANY_GRANT.filter(({ name, privilege }) => !/^%+$/.test(name) || privilege === "SELECT");
 type Grant = typeof GRANT extends fc.Arbitrary<infer T> ? T : never;
 
 /** `_` is literal and `%` is a wildcard. The database name in a table grant is not a pattern. */

@@ -1,0 +1,221 @@
+/**
+ * Checks what clients can still do after access has been withdrawn, on a primary, a replica and a delayed replica,
+ * and that definers, open transactions and failing grants hold nothing else up.
+ */
+import { createConnection, type Connection } from "mysql2/promise";
+import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
+import type { MySQLUser, MySQLUserSpec } from "../../../../api/kinds/mysqluser";
+import { initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
+import { LoopbackAccountsController } from "../../../kit/process/accountsController";
+import { LOOPBACK_PORTS, type LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
+import { waitUntil } from "../../../kit/waits";
+
+const DEADLINE_MS = 120_000;
+
+let cluster: LoopbackCluster;
+let controller: LoopbackAccountsController;
+let primary: LoopbackInstance;
+let replica: LoopbackInstance;
+let delayed: LoopbackInstance;
+const connections: Connection[] = [];
+
+const READ_WRITE = [{ scope: "orders.*", preset: "readWrite" as const }];
+const OWNER = [{ scope: "orders.*", preset: "owner" as const }];
+const WITHDRAWN = ["deleted", "locked", "lowered", "moved", "stricter", "grantee"];
+
+beforeAll(async () => {
+  cluster = await startRelaxedCluster({ members: 2 });
+  primary = await initialiseCluster(cluster);
+  replica = cluster.instances.find((one) => one !== primary) as LoopbackInstance;
+  controller = new LoopbackAccountsController(cluster);
+  controller.applyDatabase("orders");
+  await controller.waitUntilReady("MySQLDatabase", "orders");
+  for (const table of ["t", "audit"])
+    await primary.sql(`CREATE TABLE orders.${table} (id SERIAL PRIMARY KEY)`);
+  await apply("role", { grants: READ_WRITE, locked: true });
+  for (const name of [...WITHDRAWN, "bystander"])
+    await apply(name, name === "grantee" ? { roles: ["role"] } : { grants: READ_WRITE });
+  delayed = await cluster.add({ role: "learner" });
+  await until(
+    "the accounts on the new replica",
+    async () => (await attempt(await logIn("bystander", delayed))) === "ok",
+  );
+  const members = cluster.intent.members.map((one) =>
+    one.name === delayed.name ? { ...one, delayMs: 3_600_000 } : one,
+  );
+  await cluster.putIntent({ members });
+  await until(
+    "the delay",
+    async () => Number((await delayed.sql("SHOW REPLICA STATUS"))[0]?.["SQL_Delay"]) > 0,
+  );
+});
+afterEach(() => connections.splice(0).forEach((one) => one.destroy()));
+afterAll(async () => {
+  await controller?.close();
+  await cluster.close();
+});
+
+const until = (what: string, check: () => Promise<boolean> | boolean) => waitUntil(what, check, DEADLINE_MS);
+const statusOf = (name: string) => (controller.find("MySQLUser", name) as MySQLUser | undefined)?.status;
+const passwords = new Map<string, string>();
+
+async function apply(name: string, spec: Omit<MySQLUserSpec, "cluster">): Promise<void> {
+  controller.applyUser(name, spec);
+  await controller.waitUntilReady("MySQLUser", name);
+  passwords.set(name, controller.readSecret(`${name}-mysql`)?.["password"] ?? passwords.get(name) ?? "");
+}
+
+async function logIn(user: string, { host } = primary): Promise<Connection> {
+  const password = passwords.get(user);
+  const connection = await createConnection({
+    host,
+    port: LOOPBACK_PORTS.mysql,
+    user,
+    password,
+    database: "orders",
+  });
+  connection.on("error", () => undefined);
+  connections.push(connection);
+  return connection;
+}
+
+/** Returns "ok", MySQL's error number, or "closed". */
+const attempt = (connection: Connection, sql = "SELECT * FROM t"): Promise<string | number> =>
+  connection.query(sql).then(
+    () => "ok",
+    (error: { errno?: number; fatal?: boolean }) =>
+      error.fatal || !(Number(error.errno) > 0) ? "closed" : Number(error.errno),
+  );
+const attemptAs = (user: string, sql?: string, instance = primary): Promise<string | number> =>
+  logIn(user, instance).then(
+    (connection) => attempt(connection, sql),
+    () => "refused",
+  );
+
+test("ends the sessions of withdrawn accounts on every member, and no others", async () => {
+  const open = (user: string) => Promise.all([primary, replica, delayed].map((one) => logIn(user, one)));
+  const [bystanders = [], ...withdrawn] = await Promise.all(["bystander", ...WITHDRAWN].map(open));
+  controller.delete("MySQLUser", "deleted");
+  await apply("locked", { grants: READ_WRITE, locked: true });
+  await apply("lowered", { grants: [{ scope: "orders.*", preset: "readOnly" }] });
+  await apply("moved", { grants: READ_WRITE, hosts: ["10.%"] });
+  await apply("stricter", { grants: READ_WRITE, require: "ssl" });
+  await apply("role", { locked: true });
+  await apply("bystander", { grants: [{ scope: "*.*", preset: "readWrite" }] });
+  await until("the sessions to end", async () => {
+    const results = await Promise.all(withdrawn.flat().map((one) => attempt(one)));
+    return results.every((one) => one === "closed");
+  });
+  expect(await Promise.all(bystanders.map((one) => attempt(one)))).toEqual(["ok", "ok", "ok"]);
+  for (const user of WITHDRAWN) expect([user, await attemptAs(user, undefined, delayed)]).not.toContain("ok");
+  expect(await attemptAs("bystander", undefined, delayed)).toBe("ok");
+  expect(await attemptAs("lowered", "INSERT INTO t VALUES ()")).toBe(1142);
+  await until("reads on the replica", async () => (await attemptAs("lowered", undefined, replica)) === "ok");
+});
+
+test("a restarted delayed replica never admits a withdrawn account", async () => {
+  await delayed.terminate();
+  await delayed.start();
+  const results: (string | number)[] = [];
+  await until("the replica to open", async () => {
+    const isOpen = (await attemptAs("bystander", undefined, delayed)) === "ok";
+    results.push(await attemptAs("locked", undefined, delayed));
+    return isOpen;
+  });
+  expect(results).not.toContain("ok");
+});
+
+test("a delayed replica admits the account again once it has applied the change", async () => {
+  await cluster.putIntent({ members: cluster.intent.members.map(({ name, role }) => ({ name, role })) });
+  await until("reads on the replica", async () => (await attemptAs("lowered", undefined, delayed)) === "ok");
+  await until(
+    "the refusals to end",
+    async () => (await delayed.sql("SELECT @@init_connect text"))[0]?.["text"] === "",
+  );
+  expect(await attemptAs("locked", undefined, delayed)).toBe("refused");
+  const [{ executed } = {}] = await delayed.sql("SELECT @@gtid_executed executed");
+  expect(await primary.sql(`SELECT GTID_SUBTRACT('${String(executed)}', @@gtid_executed) errant`)).toEqual([
+    { errant: "" },
+  ]);
+});
+
+test("keeps a definer that cannot log in until its objects are gone", async () => {
+  await apply("migrator", { grants: OWNER });
+  const migrator = await logIn("migrator");
+  await migrator.query("CREATE TRIGGER logged AFTER INSERT ON t FOR EACH ROW INSERT INTO audit VALUES ()");
+  await migrator.query("CREATE VIEW v AS SELECT * FROM t JOIN audit USING (id)");
+  const useObjects = () =>
+    Promise.all(["INSERT INTO t VALUES ()", "SELECT * FROM v"].map((sql) => attemptAs("bystander", sql)));
+
+  await apply("migrator", { grants: [{ scope: "orders.*", privileges: ["SELECT", "TRIGGER"] }] });
+  expect(await useObjects()).toEqual([1142, "ok"]);
+  expect(statusOf("migrator")?.brokenObjects).toEqual([
+    "trigger orders.logged (needs INSERT on orders.audit)",
+  ]);
+
+  await apply("migrator", { grants: OWNER, hosts: ["127.%"] });
+  expect([await useObjects(), await attemptAs("migrator")]).toEqual([["ok", "ok"], "ok"]);
+  expect(statusOf("migrator")).toMatchObject({
+    hosts: ["127.%"],
+    keptDefiners: ["trigger orders.logged (migrator@%)", "view orders.v (migrator@%)"],
+  });
+  expect(statusOf("migrator")?.brokenObjects).toBeUndefined();
+
+  await apply("migrator", { grants: OWNER, ensure: "absent" });
+  expect([await useObjects(), await attemptAs("migrator")]).toEqual([["ok", "ok"], "refused"]);
+  await primary.sql("DROP TRIGGER orders.logged");
+  await primary.sql("DROP VIEW orders.v");
+  await until(
+    "the drop",
+    async () => (await primary.sql("SELECT 1 FROM mysql.user WHERE user = 'migrator'")).length === 0,
+  );
+});
+
+test("a database change behind a transaction names it, and holds up no client or account", async () => {
+  await apply("leaver", { grants: READ_WRITE });
+  const holder = await logIn("bystander");
+  await holder.query("BEGIN");
+  await holder.query("SELECT * FROM t");
+  controller.applyDatabase("orders", { readOnly: true });
+  const readCondition = () =>
+    controller.find("MySQLDatabase", "orders")?.status?.conditions?.find(({ type }) => type === "Ready");
+  await until("the blocker's name", () => readCondition()?.status === "False");
+  expect(readCondition()?.message).toContain(`kubectl porpoise kill shop --id=${holder.threadId}`);
+  await apply("joiner", { grants: READ_WRITE });
+  controller.delete("MySQLUser", "leaver");
+  await until("the drop", async () => (await attemptAs("leaver")) === "refused");
+  expect(await attemptAs("joiner", "INSERT INTO t VALUES ()")).toBe("ok");
+  await holder.query("COMMIT");
+  await controller.waitUntilReady("MySQLDatabase", "orders");
+  expect(await attemptAs("joiner", "INSERT INTO t VALUES ()")).toBe(3989);
+  controller.applyDatabase("orders");
+  await controller.waitUntilReady("MySQLDatabase", "orders");
+});
+
+test("a grant that waits for its table delays only the revocations in its database", async () => {
+  await apply("narrowed", { grants: [...READ_WRITE, { scope: "app.*", preset: "readOnly" }] });
+  await apply("narrowed", { grants: [{ scope: "orders.later", privileges: ["SELECT"] }] });
+  expect(statusOf("narrowed")).toMatchObject({
+    waitingGrants: ["SELECT on orders.later"],
+    delayedRevocations: [expect.stringMatching(/^SELECT, INSERT, .* on orders\.\*$/)],
+  });
+  expect([await attemptAs("narrowed"), await attemptAs("narrowed", "SHOW TABLES FROM app")]).toEqual([
+    "ok",
+    1044,
+  ]);
+  await primary.sql("CREATE TABLE orders.later (id SERIAL PRIMARY KEY)");
+  await until("the grant", () => statusOf("narrowed")?.waitingGrants === undefined);
+  expect([await attemptAs("narrowed"), await attemptAs("narrowed", "SELECT * FROM later")]).toEqual([
+    1142,
+    "ok",
+  ]);
+});
+
+test("a mistyped role keeps the grants that it replaces, but does not delay a lock", async () => {
+  await apply("typist", { grants: READ_WRITE });
+  controller.applyUser("typist", { roles: ["rolle"] });
+  await until("the failure", () => statusOf("typist")?.phase === "Failed");
+  expect(await attemptAs("typist")).toBe("ok");
+  controller.applyUser("typist", { roles: ["rolle"], locked: true });
+  await until("the lock", async () => (await attemptAs("typist")) === "refused");
+});
