@@ -1,0 +1,40 @@
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { listNeededPrivileges } from "./objectPrivileges";
+
+const list = (type: string, body: string, runsAsDefiner = true): string[] =>
+  listNeededPrivileges({ type, database: "d", name: "o", table: "t", runsAsDefiner }, body).map(
+    ({ privilege, database, table }) => `${privilege} ${database}.${table}`,
+  );
+
+test.each([
+  [
+    "TRIGGER",
+    "INSERT IGNORE INTO log VALUES (1) ON DUPLICATE KEY UPDATE n = 1",
+    ["TRIGGER d.t", "INSERT d.log"],
+  ],
+  ["EVENT", "DELETE FROM `x y`.`a``b` WHERE 'FROM c' /* JOIN e */", ["EVENT d.*", "DELETE x y.a`b"]],
+  ["VIEW", "select 1 from (`a`.`b` join `a`.`c`)", ["SELECT a.b", "SELECT a.c"]],
+  [
+    "PROCEDURE",
+    "BEGIN SELECT REPLACE(a, 1, 2) FROM b FOR UPDATE NOWAIT; CALL e.p(); END",
+    ["EXECUTE d.o", "SELECT d.b", "EXECUTE e.p"],
+  ],
+])("lists what a %s needs for %s", (type, body, expected) => {
+  expect(list(type, body)).toEqual(expected);
+});
+
+test("an object that runs as its invoker needs nothing from its definer", () => {
+  expect(list("PROCEDURE", "DELETE FROM a", false)).toEqual([]);
+});
+
+test("any sequence of tokens yields at most two privileges per token", () => {
+  const token = fc.constantFrom("FROM", "REPLACE", "UPDATE", "KEY", "INTO", "(", ".", "`", "'", "/*", "a");
+  fc.assert(
+    fc.property(
+      fc.array(token, { maxLength: 40 }),
+      (all) => list("VIEW", all.join(" ")).length <= 2 * all.length,
+    ),
+    { seed: 1, numRuns: 2_000 },
+  );
+});
