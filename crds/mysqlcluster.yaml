@@ -3138,6 +3138,19 @@ spec:
                   properties:
                     message: { type: string, maxLength: 2048, description: "What the command does, and which data it would discard." }
                     command: { type: string, maxLength: 2048, description: "The complete command line." }
+                    rebuilds: { type: string, maxLength: 64, description: "The member, if the command requests its rebuild." }
+                remedies:
+                  type: array
+                  maxItems: 32
+                  description: What to do about the conditions whose remedy depends on the members' state, unless nextStep applies.
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [condition]
+                  items:
+                    type: object
+                    required: [condition, action]
+                    properties:
+                      condition: { type: string, maxLength: 64, description: "Type of the condition." }
+                      action: { type: string, maxLength: 2048, description: "What to do, with any command." }
                 members:
                   type: array
                   maxItems: 64

@@ -8,13 +8,12 @@ test.each([
     name: "a metadata lock of an open transaction",
     rows: [[lock], [], [{ name: "shop.orders" }]],
     expectedMessage:
-      "is waiting for a lock on table shop.orders held by connection 36 (user app, in a transaction since 12:36Z); to unblock it, run CALL porpoise.kill_connection(36) as root on that replica",
+      "is waiting for a lock on table shop.orders held by connection 36 (user app, in a transaction since 12:36Z)",
   },
   {
     name: "a client's row locks",
     rows: [[], [{ ...lock, type: "ROWS", since: null }], []],
-    expectedMessage:
-      "is waiting for row locks in shop.orders held by connection 36 (user app); to unblock it, run CALL porpoise.kill_connection(36) as root on that replica",
+    expectedMessage: "is waiting for row locks in shop.orders held by connection 36 (user app)",
   },
   {
     name: "a table without a key",

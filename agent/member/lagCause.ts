@@ -69,7 +69,7 @@ function describeLockWait({ name, type, id, user, since }: SqlRow): string {
     String(type)
   ];
   const holder = describeLockHolder({ id, user, since });
-  return `is waiting for ${lock ?? "a lock"} held by ${holder}; to unblock it, run CALL porpoise.kill_connection(${String(id)}) as root on that replica`;
+  return `is waiting for ${lock ?? "a lock"} held by ${holder}`;
 }
 
 /** `since` is the start of the holder's transaction, in Unix seconds. */
@@ -86,6 +86,7 @@ export class LagCauseDetector {
   private checkedAt = -Infinity;
   private busy = false;
   private cause: string | undefined;
+  private lockHolderId: number | undefined;
   private foundLock = false;
 
   /** `sessionSetup` is run before the queries, in the same session. */
@@ -97,6 +98,11 @@ export class LagCauseDetector {
   /** Whether the last cause is a client's lock, which a promotion would end. */
   get waitsForLock(): boolean {
     return this.cause !== undefined && this.foundLock;
+  }
+
+  /** The connection that holds that lock. */
+  get blockerId(): number | undefined {
+    return this.waitsForLock ? this.lockHolderId : undefined;
   }
 
   /**
@@ -123,7 +129,9 @@ export class LagCauseDetector {
       const allResults = await this.server.session("look").batch(statements, QUERY_TIMEOUT_MS);
       const results = allResults.slice(this.sessionSetup.length);
       this.cause = describeLagCause(results);
-      this.foundLock = findLock(results) !== undefined;
+      const lock = findLock(results);
+      this.foundLock = lock !== undefined;
+      this.lockHolderId = Number(lock?.["id"]) || undefined; // A background thread has no ID.
     } catch (error) {
       this.server.options.log("failed to determine the cause of the replication lag", {
         error: getErrorMessage(error),

@@ -99,7 +99,7 @@ export class MysqldServer {
   /** Why a startup step failed. It stays set until a startup succeeds. */
   startupFailure: string | undefined;
   /** Why the last attempt to start mysqld failed, if the cause has its own remedy. */
-  startErrorReason: "KeyringUnavailable" | "OutOfMemory" | undefined;
+  startErrorReason: "KeyringUnavailable" | "OutOfMemory" | "CloneFailed" | undefined;
   /** The last observation on an encrypted member (tablespaces.ts). */
   tablespaces: TablespaceEncryption | undefined;
   /** The first statement that MySQL rejected when the data were last encrypted, and its error. */

@@ -21,6 +21,7 @@ export interface MysqldSnapshot {
   readonly lagMs?: number;
   /** The cause of the replication lag, as in MemberStatus. */
   readonly lagCause?: string;
+  readonly lagBlockerId?: number;
   /** The replica has caught up at least once since it started. */
   readonly caughtUp?: boolean;
   readonly waitingCommits?: number;

@@ -83,6 +83,7 @@ export type TopologyStatusReport = Pick<
   | "errant"
   | "harmless"
   | "applierError"
+  | "isReplicationFailing"
   | "abstains"
   | "lastTerms"
   | "suspendedMs"

@@ -1433,6 +1433,15 @@ export interface MySQLClusterStatusNextStep {
   readonly message: string;
   /** The complete command line. */
   readonly command: string;
+  /** The member, if the command requests its rebuild. */
+  readonly rebuilds?: string;
+}
+
+export interface MySQLClusterStatusRemediesItem {
+  /** Type of the condition. */
+  readonly condition: string;
+  /** What to do, with any command. */
+  readonly action: string;
 }
 
 /** What the member can do for the cluster. Admission, operations and conditions rely on it. */
@@ -1861,6 +1870,8 @@ export interface MySQLClusterStatus {
   readonly keyRotation?: MySQLClusterStatusKeyRotation;
   /** What to do next about members that do not recover automatically. Absent if there is nothing to do but wait. */
   readonly nextStep?: MySQLClusterStatusNextStep;
+  /** What to do about the conditions whose remedy depends on the members' state, unless nextStep applies. */
+  readonly remedies?: readonly MySQLClusterStatusRemediesItem[];
   /** State of each member, as reported by its agent. */
   readonly members?: readonly MySQLClusterStatusMembersItem[];
   /** The unresponsive or corrupt members that spec.failover.replaceAfter applies to. */

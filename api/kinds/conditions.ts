@@ -206,8 +206,5 @@ export const isAboutMembers = ({
   readonly reason: string;
 }): boolean => MEMBER_REASONS.includes(reason) && !(type === "Stalled" && reason === "Broken");
 
-/** Separates a condition's own message from the `status.nextStep` that is appended to it. */
+/** Separates a condition's own message from the advice that is appended to it. */
 export const NEXT_STEP_INTRODUCTION = " Next step: ";
-
-/** Begins the message of Stalled if every member that has failed to start is being cloned. */
-export const CLONE_WAIT_INTRODUCTION = "Waiting for the clone of ";

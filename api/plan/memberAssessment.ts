@@ -206,11 +206,14 @@ function assessState(member: MemberStatus | undefined, { peer, isSilent }: Leade
     : own;
 }
 
-/** `receiving` stays true while a receiver reconnects. Agents report its error only in their phase. */
-function isDisconnected({ ready, phase }: MemberStatus, peer: PeerStatus | undefined): boolean {
+/** `receiving` stays true while a receiver reconnects. */
+function isDisconnected(
+  { ready, isReplicationFailing }: MemberStatus,
+  peer: PeerStatus | undefined,
+): boolean {
   if (peer?.role !== "voter" && peer?.role !== "learner") return false;
   if (ready) return peer.role === "voter" && !peer.receiving;
-  return !peer.receiving || phase.includes("failed and is being retried");
+  return !peer.receiving || isReplicationFailing === true;
 }
 
 function listAbilities(

@@ -238,7 +238,7 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
    * Classifies `cause`. With "KeyringUnavailable", the encryption keys cannot be read, and no MySQL option
    * is at fault.
    */
-  causeReason: maybe(openEnumSchema<"KeyringUnavailable" | "OutOfMemory" | "Other">()),
+  causeReason: maybe(openEnumSchema<"KeyringUnavailable" | "OutOfMemory" | "CloneFailed" | "Other">()),
   /** Which startup step failed, and why. The member stays closed until a retry succeeds. */
   startupFailure: maybe(stringSchema),
   /**
@@ -274,10 +274,12 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
   /** The replication lag. Absent on a primary or if it is unknown. */
   lagMs: maybe(numberSchema),
   /**
-   * The cause of the lag and its remedy, as text that follows the member's name. Absent if the member is not
+   * The cause of the lag, as text that follows the member's name. Absent if the member is not
    * lagging or the cause is unknown.
    */
   lagsFor: maybe(stringSchema),
+  /** The connection whose lock the applier is waiting for. */
+  lagBlockerId: maybe(numberSchema),
   /** On an otherwise healthy primary: since when (RFC 3339) all writes have been blocked, and by what. */
   writesBlocked: maybe(objectSchema({ since: stringSchema, by: stringSchema })),
   /** Semi-synchronous clients that this instance disconnected in the last hour, newest first. */
@@ -292,6 +294,8 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
   harmless: maybe(stringSchema),
   /** MySQL's error, from when the applier stops until it gets past the transaction that failed. */
   applierError: maybe(stringSchema),
+  /** On a Raft follower: the receiver or the applier has failed, and is being retried. */
+  isReplicationFailing: trueOrAbsentSchema,
   /** The member has lost transactions that it acknowledged (protocol.md, Abstaining). */
   abstains: trueOrAbsentSchema,
   /** The last terms that the member won, received in and has the barrier of, which abstainers vote by. */

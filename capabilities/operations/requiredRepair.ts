@@ -27,8 +27,7 @@ export function findLastingProblem(situation: OperationSituation, name: string):
   if (needsRebuild(member)) return "needs a rebuild";
   if (member.state === "Fenced") return member.problem;
   if (needsCommandForPrimary(situation)) return "cannot become ready without a primary";
-  const isNextTarget = situation.cluster.status?.nextStep?.command.includes(` rebuild ${name} `);
-  return isNextTarget ? member.problem : undefined;
+  return situation.cluster.status?.nextStep?.rebuilds === name ? member.problem : undefined;
 }
 
 /** The text begins with a space. */

@@ -570,6 +570,7 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
       serverUuid: uuid,
       lagMs,
       lagCause: this.lagCause.getCause(memberState === "in" ? lagMs : undefined, 0),
+      lagBlockerId: this.lagCause.blockerId,
       unwritableTables: this.tableScanner.getTables(this.epoch, observation.isMultiPrimary),
       ...this.usageSampler.lastSample,
     };

@@ -62,7 +62,11 @@ export async function bootMysqld(server: MysqldServer): Promise<void> {
   }
 }
 
+/** No donor was suitable, or the transfer failed. */
+export class CloneFailedError extends Error {}
+
 export function classifyMysqldStartError(error: unknown): MysqldServer["startErrorReason"] {
+  if (error instanceof CloneFailedError) return "CloneFailed";
   if (error instanceof MysqldOutOfMemoryError) return "OutOfMemory";
   return error instanceof KeyringUnavailableError ? "KeyringUnavailable" : undefined;
 }

@@ -377,6 +377,15 @@ test.each([
 );
 
 test.each([
+  ["Connecting", true],
+  ["Yes", undefined],
+])("with a last error and a receiver in the state %s, isReplicationFailing is %s", (receiver, expected) => {
+  const snapshot = { replication: { receiver, applier: "Yes", error: "error 2003" } };
+  const input = { state: voter({ role: follower() }), now: 0, wallClockMs: 0, snapshot };
+  expect(buildRaftStatusReport(input as never).isReplicationFailing).toBe(expected);
+});
+
+test.each([
   ["holds", 1_499, voters, "open for writes"],
   ["has expired", 1_500, voters, "clients are paused because its lease has expired"],
   ["belongs to the only voter", 9_000, ["shop-0.a"], "open for writes"],

@@ -65,6 +65,7 @@ export function buildRaftStatusReport(input: RaftStatusInput): TopologyStatusRep
     errant: state.durable.errantGtids,
     harmless: state.harmless,
     applierError: state.mysqld === "running" ? snapshot.applierError : undefined,
+    isReplicationFailing: (isFollowing(state) && details.replicationError !== undefined) || undefined,
     lastTerms: {
       won: state.durable.lastWonTerm,
       received: state.durable.receivedTerm,
@@ -77,6 +78,10 @@ export function buildRaftStatusReport(input: RaftStatusInput): TopologyStatusRep
     delayMs: delayMs > 0 ? delayMs : undefined,
   };
 }
+
+/** An error from before the member followed its current leader does not count. */
+const isFollowing = ({ role, mysqld }: RaftState): boolean =>
+  mysqld === "running" && role.role === "follower" && role.followStatus === "done";
 
 const isLeaseExpired = ({ state, now }: ServingStateInput): boolean =>
   (getLeaseEnd(state) ?? Infinity) <= now;

@@ -200,6 +200,7 @@ export class ReplicationObserver {
       purgedGtids: stripGtidWhitespace(stateRow["purged"]),
       lagMs,
       lagCause: this.lagCause.getCause(lagMs, this.server.delayMs),
+      lagBlockerId: this.lagCause.blockerId,
       caughtUp,
       readOnly,
       offline,

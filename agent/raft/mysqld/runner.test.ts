@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { KeyringUnavailableError } from "../../../lib/keyring/sealed";
+import { CloneFailedError } from "../../mysqld/lifecycle/boot";
 import type { RaftEvent, MysqldAction } from "../core/types";
 import type { PrimaryHealthMonitor } from "./monitor";
 import { MysqldActionRunner } from "./runner";
@@ -72,6 +73,7 @@ test("does not cancel a completed action, which would close its session", async 
 test.each([
   { name: "startMysqld", error: new KeyringUnavailableError("no key"), reason: "KeyringUnavailable" },
   { name: "rewind", error: new KeyringUnavailableError("no key"), reason: "KeyringUnavailable" },
+  { name: "startMysqld", error: new CloneFailedError("no donor"), reason: "CloneFailed" },
   { name: "startMysqld", error: new Error("Secret shop-system is missing"), reason: undefined },
 ])("classifies a failed $name as $reason by the error's type", async ({ name, error, reason }) => {
   const fail = (): Promise<never> => Promise.reject(error);

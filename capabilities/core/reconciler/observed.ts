@@ -122,6 +122,8 @@ export interface ObservedClusterState {
   };
   /** The unresponsive or corrupt members that `failover.replaceAfter` applies to. */
   readonly replacements: NonNullable<NonNullable<MySQLCluster["status"]>["replacements"]>;
+  /** The unresponsive members whose node is not ready, and whose volume another node can attach. */
+  readonly movableMembers: readonly string[];
   /** Set while `spec.stopped` is true. `waitsFor` is absent once all pods are gone. */
   readonly stop: { readonly waitsFor?: string };
   /** Absent if binary logs are not archived. */

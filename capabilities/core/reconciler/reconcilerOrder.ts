@@ -109,7 +109,7 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
   replacement: {
     after: ["operations"],
     reads: ["instances", "inPlaceRestore", "operation"],
-    writes: ["replacements"],
+    writes: ["replacements", "movableMembers"],
   },
   restores: {
     after: ["operations"],

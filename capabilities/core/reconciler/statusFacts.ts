@@ -16,6 +16,8 @@ export interface ConditionFinding {
   readonly status: "True" | "False" | "Unknown";
   readonly reason: ConditionReason;
   readonly message: string;
+  /** For `status.remedies`: a clause in lower case, if the reason alone does not say what to do. */
+  readonly remedy?: string;
 }
 
 /**

@@ -17,6 +17,7 @@ import {
   joinInstanceNames,
   stalledCondition,
   type ClusterCondition,
+  type ClusterStatus,
   type ClusterStatusContext,
   type ConditionFinding,
 } from "../reconciler/statusFacts";
@@ -32,7 +33,7 @@ import { formatCount } from "../../../utils/formatCount";
 export function buildClusterConditions(
   reconcilers: readonly Reconciler[],
   facts: ClusterStatusContext,
-): ClusterCondition[] {
+): { readonly conditions: ClusterCondition[]; readonly remedies: NonNullable<ClusterStatus["remedies"]> } {
   const found = [
     ...reconcilers.flatMap((reconciler) => reconciler.conditions?.(facts) ?? []),
     buildReconcilingCondition(facts),
@@ -44,7 +45,11 @@ export function buildClusterConditions(
       ? buildStalledCondition(facts, selectWorstFinding(type, found), found)
       : (selectWorstFinding(type, found) ?? []),
   );
-  return [buildReadyCondition(facts, parts), ...parts].map((finding) => addTransitionTime(finding, facts));
+  const all = [buildReadyCondition(facts, parts), ...parts];
+  return {
+    conditions: all.map(({ remedy: _remedy, ...finding }) => addTransitionTime(finding, facts)),
+    remedies: all.flatMap(({ type, remedy }) => (remedy ? { condition: type, action: remedy } : [])),
+  };
 }
 
 /**

@@ -5,6 +5,7 @@ import { load } from "js-yaml";
 import { expect, test } from "vitest";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { getCrdSchema, type CrdManifest, type CrdSchema } from "../../../scripts/generate/schema";
+import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
 import {
   buildSampleMemberStatus,
   buildSampleCluster,
@@ -46,7 +47,7 @@ const instance = (name: string, status?: Partial<MemberStatus>): ObservedInstanc
   ...(status && { member: buildSampleMemberStatus(name, status) }),
 });
 
-test("populates exactly the status fields that the CRD describes", () => {
+test("populates exactly the status fields that the CRD describes", async () => {
   const at = "2026-11-21T11:00:00Z";
   const phasesMs = { election: 600 };
   const lastFailover = { at, term: 2, from: "shop-1", to: "shop-0", reason: "transfer", phasesMs } as const;
@@ -174,7 +175,7 @@ test("populates exactly the status fields that the CRD describes", () => {
     settings: SAMPLE_CONTROLLER_SETTINGS,
     now: new Date(at),
   });
-  const { needsRecovery, nextStep } = computeTestClusterStatus(cluster, {
+  const { needsRecovery } = computeTestClusterStatus(cluster, {
     ...ids,
     observed: {
       instances: [instance("shop-0", { ready: false, disk: { ...disk, freeBytes: 0 } }), instance("shop-1")],
@@ -182,12 +183,20 @@ test("populates exactly the status fields that the CRD describes", () => {
     settings: SAMPLE_CONTROLLER_SETTINGS,
     now: new Date(at),
   });
+  const harness = new ClusterTestHarness();
+  await harness.createReadyCluster();
+  const withReplica = async (report: Partial<MemberStatus>) => {
+    harness.agents.updateMember("shop-1", report);
+    await harness.reconcile();
+    return harness.cluster().status;
+  };
   const filled = listPopulatedPaths({
     ...withAccessApprovals(cluster, status),
     bootstrapError,
     unavailableSince,
     needsRecovery,
-    nextStep,
+    remedies: (await withReplica({ lagMs: 3_600_000 }))?.remedies,
+    nextStep: (await withReplica({ applierError: "error 1062" }))?.nextStep,
   });
   expect([...new Set(filled)].sort()).toEqual(wanted.sort());
 });

@@ -205,11 +205,7 @@ const INCIDENTS: readonly Incident[] = [
   },
   {
     name: "a receiver that keeps reconnecting",
-    reports: [
-      buildPrimaryWithPeer("voter", true),
-      READY,
-      { phase: "replication from shop-0 failed and is being retried: error 2003" },
-    ],
+    reports: [buildPrimaryWithPeer("voter", true), READY, { isReplicationFailing: true }],
     command: RESTART,
   },
   {

@@ -198,7 +198,7 @@ function adviseRebuild(facts: ClusterStatusContext): NextStep {
       (isBeyondRepair(one, facts) || canReplaceFullVolume(one.name, facts) || isBeyondRestart(one, facts)),
   );
   for (const target of sortForRebuild(targets)) {
-    const step = adviseRebuildOf(target, facts);
+    const step = adviseMove(target, facts) ?? adviseRebuildOf(target, facts);
     if (step) return isRequested(target) ? adviseOnRunningRebuild(target, facts) : step;
   }
   if (!hasDonor) return adviseRestore(facts);
@@ -300,17 +300,25 @@ function adviseRebuildOf(target: AssessedMember, facts: ClusterStatusContext): N
     loss === undefined ? describeKeptData(target, facts) : `This discards data: ${name} ${loss}.`,
     ...(verdict === "inPlace" && assessed.isOpen ? ["Reads and writes may stop during the clone."] : []),
   ];
-  return {
-    message: sentences.join(" "),
-    command:
-      state === "Unreachable" && loss === undefined
-        ? formatMemberDeletion(target, facts)
-        : formatCommand(facts, `porpoise rebuild ${name}`, ...flags),
-  };
+  const message = sentences.join(" ");
+  return state === "Unreachable" && loss === undefined
+    ? { message, command: formatMemberDeletion(target, facts) }
+    : { message, command: formatCommand(facts, `porpoise rebuild ${name}`, ...flags), rebuilds: name };
 }
 
+function adviseMove({ name }: AssessedMember, { members, observed }: ClusterStatusContext): NextStep {
+  if (!observed.movableMembers?.includes(name)) return undefined;
+  return adviseNodeShutdown(name, members.all.find((one) => one.name === name)?.pod?.node);
+}
+
+/** Force-deleting the pod instead could run two servers on the volume, because the node may only be cut off. */
+export const adviseNodeShutdown = (name: string, node: string | undefined): NonNullable<NextStep> => ({
+  message: `Another node can attach the volume of ${name}, so no data is lost. If you are certain that node ${node} is powered off, mark it as out of service.`,
+  command: `kubectl taint node ${node} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute`,
+});
+
 function describeRebuild({ name, state }: AssessedMember): string {
-  if (state === "Unreachable") return `If ${name} is permanently lost, replace it.`;
+  if (state === "Unreachable") return `If ${name} and its volume are permanently lost, replace it.`;
   if (state === "Starting" || state === "Detached") return describeStuckMember(name, "rebuild");
   if (state === "Full")
     return `The volume of ${name} is full and cannot be expanded. Unless you can free up space, rebuild it on a new volume. If the node's own disk is full, cordon the node first.`;
@@ -330,7 +338,7 @@ const listMemberClaims = (
   ),
 ];
 
-export function formatMemberDeletion(
+function formatMemberDeletion(
   member: Pick<AssessedMember, "name" | "kind">,
   facts: ClusterStatusContext,
 ): string {

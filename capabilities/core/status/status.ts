@@ -46,7 +46,7 @@ export function buildClusterStatus(
   const facts: ClusterStatusContext = { ...input, cluster, members };
   const hasStore = (cluster.spec.backup?.stores ?? []).length > 0;
   const parts = reconcilers.map((reconciler) => reconciler.status?.(facts));
-  const conditions = buildClusterConditions(reconcilers, facts);
+  const { conditions, remedies } = buildClusterConditions(reconcilers, facts);
   const nextStep = chooseNextStep(facts, conditions);
   return {
     ...mergeStatusParts(parts),
@@ -54,6 +54,7 @@ export function buildClusterStatus(
     observedGeneration: cluster.metadata.generation,
     conditions: conditions.map((condition) => appendNextStep(condition, nextStep)),
     nextStep,
+    ...(remedies.length > 0 && { remedies }),
     keyRotation: buildKeyRotationStatus(facts),
     selector: `${LABEL.cluster}=${cluster.metadata.name},${LABEL.component}=instance,!${LABEL.pool}`,
     image: resolveComponentImage("engine", cluster.spec, settings.images),

@@ -23,8 +23,8 @@ export function describeMemberErrors(
 }
 
 /** An agent reports its last error during a clone and between attempts. */
-export const isAwaitingClone = ({ mysqld, cause }: MemberStatus): boolean =>
-  cause !== undefined && (mysqld === "cloning" || cause.startsWith("failed to clone from "));
+export const isAwaitingClone = ({ mysqld, cause, causeReason }: MemberStatus): boolean =>
+  cause !== undefined && (mysqld === "cloning" || causeReason === "CloneFailed");
 
 /** A keyring error includes its own remedy, and other conditions have those for an OOM kill and a full volume. */
 const includesRemedy = ({ causeReason, disk }: MemberStatus): boolean =>

@@ -1,4 +1,5 @@
 /** Derives Available, FaultTolerant and Replicating from the members' reports. */
+import { NEXT_STEP_INTRODUCTION } from "../../../api/kinds/conditions";
 import { describeCloneProgress } from "../../../api/wire/clone";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { usesEphemeralStorage } from "../../../api/kinds/ephemeralStorage";
@@ -22,6 +23,7 @@ import {
   listRestartingInstances,
 } from "../../core/status/plannedRestarts";
 import { describeInstanceStates } from "../../core/status/progress";
+import { adviseAwaitingClones, adviseOnLag, adviseOnMissingPrimary } from "../../core/status/remedies";
 import { isClusterStarting, describeClusterStart } from "../../core/status/stopped";
 import { describeMemberErrors } from "./cause";
 import { buildKeyringConditions } from "./keyring";
@@ -143,7 +145,7 @@ function explainMissingPrimary(facts: ClusterStatusContext): ConditionFinding {
     return falseCondition("Available", "NoQuorum", `${text}. Missing: ${missing.join(", ")}.`);
   }
   const text = `No primary is available yet (highest term: ${getHighestTerm(statuses)}).${describeOutlook(members)} ${cause ?? describeInstanceStates(all)}.`;
-  return falseCondition("Available", "NoPrimary", text);
+  return { ...falseCondition("Available", "NoPrimary", text), remedy: adviseOnMissingPrimary(facts) };
 }
 
 /** A voter that responds is missing only if it is fenced or has a new member ID. */
@@ -283,8 +285,9 @@ function evaluateFaultTolerance(facts: ClusterStatusContext): ConditionFinding {
   if (spare < 1) {
     const out = voters < desiredVoters ? ` (the spec requests ${desiredVoters})` : "";
     const text = `${count}${out}.${problems}${describeSingleCopy(facts)}${describeNextFailure(spare)}`;
-    const reason = isSpareVoterRestarting(facts, spare) ? "Restarting" : "NoSpareVoter";
-    return falseCondition("FaultTolerant", reason, text);
+    return isSpareVoterRestarting(facts, spare)
+      ? falseCondition("FaultTolerant", "Restarting", text)
+      : { ...falseCondition("FaultTolerant", "NoSpareVoter", text), remedy: adviseAwaitingClones(facts) };
   }
   const shared =
     buildAsyncCommitCondition(facts) ?? buildSingleZoneCondition(facts) ?? buildColocationCondition(facts);
@@ -324,7 +327,9 @@ function buildReplicatingCondition(facts: ClusterStatusContext): ConditionFindin
     const isVoterLate = late.some(({ role }) => role === "replica");
     const slow = isVoterLate ? describeSlowFailover(facts) : undefined;
     const advice = slow ? ` ${slow.advice}` : "";
-    return falseCondition("Replicating", "Lagging", `Replication lag is too high: ${details}.${advice}`);
+    const remedy = adviseOnLag(late, facts);
+    const message = `Replication lag is too high: ${details}.${advice}${NEXT_STEP_INTRODUCTION}${remedy}`;
+    return { ...falseCondition("Replicating", "Lagging", message), remedy };
   }
   // Replication itself is healthy, and a table may be meant only for reading, so the condition stays True.
   const notes = describeUnwritableTables(members.leader?.unwritableTables);

@@ -261,25 +261,17 @@ describe("recovery from quorum loss", () => {
   });
 });
 
-test.each([
-  [
-    1,
-    "kubectl delete pvc data-shop-2-0 volume0-shop-2-0 -n retail --wait=false --ignore-not-found; kubectl delete pod shop-2-0 -n retail --force",
-  ],
-  [8, "delete all its volumes, then pod shop-2-0"],
-])("advises deleting all volumes of a lost member (extra volumes: %i)", async (count, advice) => {
+test("advises deleting all volumes of a lost member", async () => {
   await harness.createReadyCluster();
-  const extra = Array.from({ length: count }, (_, at) => ({
-    name: `volume${at}`,
-    size: "1Gi",
-    mountPath: `/logs/${at}`,
-  }));
+  const extra = [{ name: "volume0", size: "1Gi", mountPath: "/logs" }];
   harness.applySpec({ ...harness.cluster().spec, storage: { size: "10Gi", extra } });
   harness.agents.members.delete("shop-2");
   await harness.reconcile();
   harness.nowMs += 600_000;
   await harness.reconcile();
-  expect(harness.cluster().status?.members?.find(({ name }) => name === "shop-2")?.phase).toContain(advice);
+  expect(harness.cluster().status?.nextStep?.command).toBe(
+    "kubectl delete pvc data-shop-2-0 volume0-shop-2-0 -n retail --wait=false --ignore-not-found; kubectl delete pod shop-2-0 -n retail --force",
+  );
 });
 
 test("reports how long a member has been unresponsive, and how to replace it", async () => {
@@ -290,17 +282,13 @@ test("reports how long a member has been unresponsive, and how to replace it", a
   expect(shop2()?.silentSince).toBe(new Date(harness.nowMs).toISOString().replace(".000", ""));
   harness.nowMs += 600_000;
   await harness.reconcile();
-  expect(shop2()?.phase).toBe(
-    "unresponsive for 10m. If it is permanently lost, run: kubectl delete pvc data-shop-2-0 -n retail --wait=false --ignore-not-found; kubectl delete pod shop-2-0 -n retail --force",
-  );
+  expect(shop2()?.phase).toBe("unresponsive for 10m");
   expect(harness.condition("Replicating").message).toContain("kubectl delete pvc data-shop-2-0");
   // Without a primary, the unresponsive member may hold the only copy of some commits.
   harness.agents.members.delete("shop-1");
   harness.agents.members.delete("shop-0");
   await harness.reconcile();
-  expect(shop2()?.phase).toMatch(
-    /^unresponsive for 10m\. Bring it back online, and do not delete its volume/,
-  );
+  expect(shop2()?.phase).toMatch(/^unresponsive for 10m\. Do not delete its volume/);
   expect(JSON.stringify(harness.cluster().status)).not.toContain("kubectl delete pvc");
   harness.simulateHealthyMembers();
   await harness.reconcile();

@@ -56,7 +56,10 @@ test("a cluster without encryption has no Encrypted condition, and stalls on a f
 });
 
 test.each(["down", "cloning"])("a failed clone is reported as a retry while mysqld is %s", (mysqld) => {
-  expect(findings([{ mysqld, cause: "failed to clone from shop-1: lost" }], {})[0].message).toBe(
+  expect(
+    findings([{ mysqld, cause: "failed to clone from shop-1: lost", causeReason: "CloneFailed" }], {})[0]
+      .message,
+  ).toBe(
     "Waiting for the clone of shop-0, which is retried automatically. Last error: failed to clone from shop-1: lost.",
   );
 });

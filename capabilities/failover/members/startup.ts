@@ -1,5 +1,5 @@
 /** Derives conditions from what the members report about their startup and their tablespaces. */
-import { CLONE_WAIT_INTRODUCTION, HEALTHY_REASON } from "../../../api/kinds/conditions";
+import { HEALTHY_REASON } from "../../../api/kinds/conditions";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import {
   falseCondition,
@@ -11,6 +11,7 @@ import {
   type ClusterStatusContext,
   type ConditionFinding,
 } from "../../core/reconciler/statusFacts";
+import { adviseOnFailedClone } from "../../core/status/remedies";
 import { describeMemberErrors, isAwaitingClone } from "./cause";
 
 export function buildStartupConditions(facts: ClusterStatusContext): readonly ConditionFinding[] {
@@ -23,9 +24,10 @@ export function buildStartupConditions(facts: ClusterStatusContext): readonly Co
     facts.cluster.metadata.namespace,
   );
   if (failures.length === 0 && cause !== undefined) failures.push(`mysqld cannot start on ${cause}`);
+  const remedy = failures.length === 0 ? adviseOnFailedClone(facts) : undefined;
   if (failures.length === 0) failures.push(...down.filter(isAwaitingClone).map(describeCloneWait));
   return [
-    ...(failures.length > 0 ? [stalledCondition("StartupFailed", failures.join(" "))] : []),
+    ...(failures.length > 0 ? [{ ...stalledCondition("StartupFailed", failures.join(" ")), remedy }] : []),
     ...(facts.cluster.spec.encryption
       ? [evaluateConditionUnlessStopped("Encrypted", facts, () => buildEncryptedCondition(facts))]
       : []),
@@ -33,7 +35,7 @@ export function buildStartupConditions(facts: ClusterStatusContext): readonly Co
 }
 
 const describeCloneWait = ({ name, cause }: MemberStatus): string =>
-  `${CLONE_WAIT_INTRODUCTION}${name}, which is retried automatically. Last error: ${cause}.`;
+  `Waiting for the clone of ${name}, which is retried automatically. Last error: ${cause}.`;
 
 function buildEncryptedCondition({ members, cluster }: ClusterStatusContext): ConditionFinding {
   const findings = members.statuses.flatMap(describePlainTablespaces);

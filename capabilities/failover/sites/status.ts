@@ -198,11 +198,16 @@ function describeReplica(facts: ClusterStatusContext, missing: number): string |
  */
 const ARCHIVE_LAG_TOLERANCE_MS = 300_000;
 
+const withOwnRemedy = (finding: ConditionFinding): ConditionFinding => ({
+  ...finding,
+  remedy: "follow the instructions in the message",
+});
+
 export function buildReplicaClusterConditions(facts: ClusterStatusContext): readonly ConditionFinding[] {
   const localStatus = facts.members.leader?.site;
   const { siteProblem } = facts.observed;
   if (siteProblem !== undefined && localStatus && localStatus.phase !== SITE_PHASE.writer)
-    return [falseCondition("Replicating", "Broken", siteProblem)];
+    return [withOwnRemedy(falseCondition("Replicating", "Broken", siteProblem))];
   if (localStatus?.phase !== SITE_PHASE.replica && localStatus?.phase !== SITE_PHASE.rejoining) return [];
   const source = getSourceName(facts) ?? "the other cluster";
   return localStatus.problem === undefined
@@ -216,7 +221,7 @@ function reportLagging(
   source: string,
 ): readonly ConditionFinding[] {
   const lockWait = describeLockWait(facts);
-  if (lockWait !== undefined) return [falseCondition("Replicating", "Lagging", lockWait)];
+  if (lockWait !== undefined) return [withOwnRemedy(falseCondition("Replicating", "Lagging", lockWait))];
   const { lagMs = 0 } = localStatus;
   return lagMs >
     getMaxReplicaLagMs(facts.cluster) +
@@ -240,9 +245,11 @@ function reportProblem(
   const linkStart = describeLinkStart(facts);
   if (linkStart !== undefined) return [falseCondition("Replicating", "Restarting", linkStart)];
   const cause = `${localStatus.problem}. ${describeRemedy(facts, localStatus, source)}`.trim();
-  const broken = falseCondition("Replicating", "Broken", `Not replicating from ${source}: ${cause}`);
+  const broken = withOwnRemedy(
+    falseCondition("Replicating", "Broken", `Not replicating from ${source}: ${cause}`),
+  );
   return localStatus.hasApplierError === true
-    ? [broken, stalledCondition("Broken", `Replication from ${source} has stopped: ${cause}`)]
+    ? [broken, withOwnRemedy(stalledCondition("Broken", `Replication from ${source} has stopped: ${cause}`))]
     : [broken];
 }
 

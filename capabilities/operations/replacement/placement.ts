@@ -15,6 +15,7 @@ import { checkStatefulSet } from "../../core/restarts/preflight/check";
 import { findReadyCondition, isNodeReady, type KubeNode } from "../../core/restarts/preflight/nodeFit";
 import { listNodes } from "../../core/restarts/preflight/scheduling";
 import { matchesNode } from "../../core/restarts/preflight/selectors";
+import { adviseNodeShutdown } from "../../core/status/nextStep";
 import type { ClaimIdentity } from "../rebuildVolumes";
 import {
   advisePerformingRebuild,
@@ -67,7 +68,7 @@ export async function checkPlacement(
     : { reason: "Unschedulable", message: `Waiting for ${hold.waitsFor}. ${hold.remedy}.` };
 }
 
-async function confirmNodeLoss(
+export async function confirmNodeLoss(
   context: ReconcileContext,
   instance: ObservedInstance,
 ): Promise<PlacementVerdict> {
@@ -123,12 +124,10 @@ function decideNodeLoss(
     };
   const isStranded = ({ affinity }: BoundClaim): boolean =>
     !nodes.some((one) => isNodeReady(one) && matchesNode(affinity, one));
-  // Force-deleting the pod could run two servers on this volume, because the node may only be cut off.
-  if (data && !isStranded(data))
-    return {
-      reason: "NetworkVolume",
-      message: `Kubernetes can attach the volume of ${name} to another node once node ${node} is deleted or out of service. If the machine is powered off, run: kubectl taint node ${node} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute`,
-    };
+  if (data && !isStranded(data)) {
+    const { message, command } = adviseNodeShutdown(name, node);
+    return { reason: "NetworkVolume", message: `${message} Run: ${command}` };
+  }
   const isRecent = (host: KubeNode): boolean =>
     context.now.getTime() - new Date(findReadyCondition(host)?.lastTransitionTime ?? 0).getTime() <
     getReplacementDelayMs(context);

@@ -90,7 +90,7 @@ test.each<[string, Preparation, reason: string, message: string]>([
         spec: { nodeAffinity: null },
       }),
     "NetworkVolume",
-    "run: kubectl taint node node-c node.kubernetes.io/out-of-service=nodeshutdown:NoExecute",
+    "Run: kubectl taint node node-c node.kubernetes.io/out-of-service=nodeshutdown:NoExecute",
   ],
   ["nodes cannot be listed", (cluster) => forbid(cluster, "list", "Node"), "Forbidden", "list nodes"],
   [

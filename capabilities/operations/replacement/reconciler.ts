@@ -24,7 +24,7 @@ import {
   measureSilenceMs,
   type ReplacementBlocker,
 } from "./eligibility";
-import { checkPlacement, type PlacementVerdict } from "./placement";
+import { checkPlacement, confirmNodeLoss, type PlacementVerdict } from "./placement";
 import { isRemovingOldMember } from "./procedure";
 import { describeOperationWait } from "../../core/status/findWait";
 
@@ -41,7 +41,9 @@ const REASONS_IN_PROGRESS = ["Waiting", "Removing", "Rebuilding"];
 const OPERATION_TYPE = { apiVersion: API_VERSION, kind: MYSQLOPERATION_KIND } as const;
 
 export function createReplacementReconciler(): Reconciler {
-  const check = createThrottledPlacementCheck();
+  // A plan is acted on, so it must be current.
+  const check = throttle(checkPlacement, (verdict) => "reason" in verdict);
+  const locate = throttle(confirmNodeLoss, () => true);
   return {
     name: "replacement",
     permissions: [
@@ -53,7 +55,10 @@ export function createReplacementReconciler(): Reconciler {
       },
     ],
     runsOnlyWhen: "running",
-    reconcile: (context) => reconcileReplacements(context, check),
+    reconcile: async (context) => ({
+      ...(await reconcileReplacements(context, check)),
+      movableMembers: await listMovableMembers(context, locate),
+    }),
     status({ cluster, observed }) {
       if (cluster.spec.failover.replaceAfter === undefined || isStopRequested(cluster)) return {};
       // A failed reconcile must not return a removed voter to the intent.
@@ -65,18 +70,31 @@ export function createReplacementReconciler(): Reconciler {
 }
 
 /** A degraded cluster is reconciled every few seconds, and the check lists all nodes. */
-function createThrottledPlacementCheck(): PlacementCheck {
-  const blockersByPod = new Map<string | undefined, { expiresAtMs: number; verdict: PlacementVerdict }>();
+function throttle(check: PlacementCheck, isReusable: (verdict: PlacementVerdict) => boolean): PlacementCheck {
+  const verdictsByPod = new Map<string | undefined, { expiresAtMs: number; verdict: PlacementVerdict }>();
   return async (context, instance) => {
     const nowMs = context.now.getTime();
-    for (const [uid, { expiresAtMs }] of blockersByPod) if (expiresAtMs <= nowMs) blockersByPod.delete(uid);
-    const cached = blockersByPod.get(instance.pod?.uid);
+    for (const [uid, { expiresAtMs }] of verdictsByPod) if (expiresAtMs <= nowMs) verdictsByPod.delete(uid);
+    const cached = verdictsByPod.get(instance.pod?.uid);
     if (cached) return cached.verdict;
-    const verdict = await checkPlacement(context, instance);
-    if ("reason" in verdict && instance.pod)
-      blockersByPod.set(instance.pod.uid, { expiresAtMs: nowMs + REQUEUE_BLOCKED_MS, verdict });
+    const verdict = await check(context, instance);
+    if (isReusable(verdict) && instance.pod)
+      verdictsByPod.set(instance.pod.uid, { expiresAtMs: nowMs + REQUEUE_BLOCKED_MS, verdict });
     return verdict;
   };
+}
+
+/** `status.nextStep` needs this even without `replaceAfter`. */
+async function listMovableMembers(context: ReconcileContext, locate: PlacementCheck): Promise<string[]> {
+  const { cluster, members, now } = context;
+  const movable: string[] = [];
+  for (const instance of members.all.filter(({ member, pod }) => !member && pod?.node !== undefined)) {
+    const { silentSince } = cluster.status?.members?.find(({ name }) => name === instance.name) ?? {};
+    if (silentSince === undefined || now.getTime() - Date.parse(silentSince) < REPORT_AFTER_MS) continue;
+    const verdict = await locate(context, instance);
+    if ("reason" in verdict && verdict.reason === "NetworkVolume") movable.push(instance.name);
+  }
+  return movable;
 }
 
 async function reconcileReplacements(

@@ -30,6 +30,7 @@ import { isUnknownConditionType, listClusterProblems, listClusterProgress } from
 const KNOWN_FIELDS: Readonly<Record<keyof MySQLClusterStatus, true>> = {
   phase: true,
   nextStep: true,
+  remedies: true,
   keyRotation: true,
   needsRecovery: true,
   observedGeneration: true,

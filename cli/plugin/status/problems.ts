@@ -1,6 +1,5 @@
 /** Lists a cluster's unhealthy conditions, each with a recommended action. */
 import {
-  CLONE_WAIT_INTRODUCTION,
   isAboutMembers,
   NEXT_STEP_INTRODUCTION,
   CONDITION_REASONS,
@@ -17,7 +16,6 @@ const CLUSTER = "{cluster}";
 const SHOW_LOGS = `kubectl porpoise logs ${CLUSTER}`;
 const EDIT_SPEC = `kubectl edit mysql ${CLUSTER}`;
 const SKIP_FINAL_BACKUP = `kubectl patch mysql ${CLUSTER} --type=merge -p '{"spec":{"deletion":{"finalBackup":false}}}'`;
-const NO_ELECTION = `the members that respond cannot elect a primary, so bring back any missing member, and do not delete any volume; for details, run: ${SHOW_LOGS}`;
 const CHECK_RENEWAL = "check that the controller is running and can renew the certificate";
 
 /** PrimaryReachable is Unknown with these reasons, which is normal behind a NetworkPolicy. */
@@ -38,7 +36,7 @@ const ACTION_BY_REASON: Readonly<Record<ClusterReason, string>> = {
   Restarting: NO_ACTION,
   Restoring: NO_ACTION,
   Growing: NO_ACTION,
-  Lagging: `wait for the replica to catch up; to find sessions that block it, run: kubectl porpoise sessions ${CLUSTER}`,
+  Lagging: "wait for replication to catch up",
   NotPublished: NO_ACTION,
   ServiceUnreachable:
     "check the network to the primary Service; switch over if only the primary's node is affected",
@@ -59,7 +57,7 @@ const ACTION_BY_REASON: Readonly<Record<ClusterReason, string>> = {
   ReadOnly:
     "if spec.readOnly is set, set it to false to accept writes; otherwise, see status.replicaOf.message",
   Stopped: "set spec.stopped to false to start the cluster",
-  Broken: `wait for the member, or for the repair command that appears here; to follow it, run: ${SHOW_LOGS}`,
+  Broken: `follow any instructions in the message, or wait for the repair command that appears here; for details, run: ${SHOW_LOGS}`,
   Diverged: "review the errant transactions (docs/recover.md)",
   BlockedBySession: "end the blocking transaction in its application, or run the command in the message",
   Rejected: "correct the rejected setting",
@@ -137,41 +135,16 @@ export const listClusterProgress = ({ status: { conditions = [] } = {} }: MySQLC
     .filter((one) => (one.type === "Available" || one.type === "Reconciling") && isProgress(one))
     .map(({ message }) => message);
 
-function listCloneActions(
-  members: NonNullable<MySQLCluster["status"]>["members"] = [],
-  { reason, message }: MySQLClusterStatusConditionsItem,
-): Readonly<Record<string, string>> {
-  if (message.startsWith(CLONE_WAIT_INTRODUCTION))
-    return { [reason]: `wait for the clone; if its error persists, run: ${SHOW_LOGS}` };
-  const cloning = members.filter(
-    ({ rebuilding, assessment }) => rebuilding || assessment?.state === "Cloning",
-  );
-  const isAnotherMissing = members.some(
-    (one) => !cloning.includes(one) && one.assessment?.state === "Unreachable",
-  );
-  if (cloning.length === 0 || isAnotherMissing) return {};
-  const action = `wait for the clone or rebuild of ${cloning.map(({ name }) => name).join(", ")} to finish`;
-  const isElected = members.some(({ assessment }) => assessment?.elected);
-  return { NoSpareVoter: action, ...(isElected && { NoPrimary: action }) };
-}
-
+/** The controller chooses every action that depends on the members' state (ADR 0149). */
 function chooseAction(
   { metadata, status }: MySQLCluster,
   condition: MySQLClusterStatusConditionsItem,
 ): string {
-  const { nextStep, needsRecovery } = status ?? {};
+  const { nextStep, remedies } = status ?? {};
   if (nextStep && isAboutMembers(condition)) return `${nextStep.message} Run: ${nextStep.command}`;
-  // Such a message, as from a replica cluster, ends with its own command.
-  if (
-    condition.reason === "Broken" &&
-    (condition.type === "Stalled" || condition.message.includes("kubectl "))
-  )
-    return "follow the instructions in the message";
-  const actions: Readonly<Record<string, string>> = {
-    ...ACTION_BY_REASON,
-    ...(needsRecovery && { NoPrimary: NO_ELECTION }),
-    ...listCloneActions(status?.members, condition),
-  };
+  const remedy = remedies?.find((one) => one.condition === condition.type);
+  if (remedy) return remedy.action;
+  const actions: Readonly<Record<string, string>> = ACTION_BY_REASON;
   const action = actions[condition.reason] ?? "see the message";
   return action.replace(CLUSTER, `${metadata.name} -n ${metadata.namespace}`);
 }

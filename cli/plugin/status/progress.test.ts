@@ -42,24 +42,3 @@ test.each([
 ])("formats the write outage %j", (failover, expected) => {
   expect(formatWriteOutage(failover)).toBe(expected);
 });
-
-const CLONING = { name: "shop-1", assessment: { state: "Cloning" } };
-const MISSING = { name: "shop-2", assessment: { state: "Unreachable" } };
-
-test.each([
-  ["wait for the clone or rebuild of shop-1 to finish", [CLONING]],
-  ["wait for the clone or rebuild of shop-2 to finish", [{ ...MISSING, rebuilding: true }]],
-  ["bring back the missing member", [CLONING, MISSING]],
-])("the action without a spare voter can be to %s", (action, members) => {
-  const cluster = buildCluster("Degraded", { FaultTolerant: "NoSpareVoter" });
-  const status = { ...cluster.status, members };
-  expect(listClusterProblems({ ...cluster, status } as never)).toMatchObject([{ action }]);
-});
-
-test("the action after a failed clone attempt is to wait", () => {
-  const message = "Waiting for the clone of shop-1";
-  const status = { conditions: [{ type: "Stalled", status: "True", reason: "StartupFailed", message }] };
-  expect(listClusterProblems({ ...buildCluster("Degraded", {}), status } as never)).toMatchObject([
-    { action: "wait for the clone; if its error persists, run: kubectl porpoise logs shop -n retail" },
-  ]);
-});

@@ -65,8 +65,7 @@ test("a healthy or briefly degraded cluster is not reported as stalled", () => {
 
 describe("the Stalled condition reports a member", () => {
   const REPLICA: Partial<MemberStatus> = { ready: true, lagMs: 75_000 };
-  const held =
-    "is waiting for a lock on table shop.orders held by connection 36 (user app); to unblock it, run CALL porpoise.kill_connection(36) as root on that replica";
+  const held = "is waiting for a lock on table shop.orders held by connection 36 (user app)";
   test.each<[string, ObservedInstance, string]>([
     ["has no pod", { ...withoutStatus, pod: undefined }, "pod does not exist yet"],
     [

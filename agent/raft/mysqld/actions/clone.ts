@@ -24,6 +24,7 @@ import type { MemberId, RaftTerm, MysqldAction, MysqldActionEvent } from "../../
 import {
   bootMysqld,
   bootMysqldForClone,
+  CloneFailedError,
   removeDoublewriteFiles,
   resetServerUuid,
 } from "../../../mysqld/lifecycle/boot";
@@ -140,7 +141,7 @@ async function waitForTurn(server: MysqldServer, donor: MemberId): Promise<boole
 }
 
 /** No suitable donor was found, so CLONE was not started. */
-class NoDonorError extends Error {}
+class NoDonorError extends CloneFailedError {}
 
 interface CloneSource {
   readonly donor: MemberId;
@@ -292,7 +293,9 @@ async function runClone(
     await Promise.race([statement, watchProgress(server, stallMs, ended.signal)]);
   } catch (error) {
     if (!isComplete(error))
-      throw new Error(`failed to clone from ${donor}: ${getErrorMessage(error)}`, { cause: error });
+      throw new CloneFailedError(`failed to clone from ${donor}: ${getErrorMessage(error)}`, {
+        cause: error,
+      });
   } finally {
     ended.abort();
     server.cloneProgress = undefined;
