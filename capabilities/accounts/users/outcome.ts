@@ -95,7 +95,7 @@ export const summariseFindings = (items: readonly string[], limit = MAX_NAMED_FI
   `${items.slice(0, limit).join("; ")}${items.length > limit ? ` and ${items.length - limit} more` : ""}`;
 
 const formatReassignCommand = ({ metadata }: AccountResource): string =>
-  `kubectl porpoise users reassign ${metadata.name} --to=ACCOUNT`;
+  `kubectl porpoise users reassign ${metadata.name} --to=ACCOUNT -n ${metadata.namespace}`;
 
 export const describeKeptDefiners = (object: AccountResource, items: readonly string[]): string =>
   `A removed account is kept as the definer of ${summariseFindings(items)}. Drop these objects, or run: ${formatReassignCommand(object)}.`;

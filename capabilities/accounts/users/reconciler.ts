@@ -183,7 +183,7 @@ export const createAccountAccessReconciler = (registry: ClusterAccountRegistry):
       return [falseCondition("AccountsSettled", "PasswordCompromised", problems.join(" "))];
     // After a restart of the controller, the objects are unknown until the primary has reported.
     const before = cluster.status?.conditions?.find(({ reason }) => reason === "DefinerKept")?.message;
-    const message = keptDefiners ? describeRemainingDefiners(keptDefiners) : before;
+    const message = keptDefiners ? describeRemainingDefiners(keptDefiners, cluster.metadata) : before;
     return message === undefined ? [] : [falseCondition("AccountsSettled", "DefinerKept", message)];
   },
   requeueAfterMs: (_status, { accounts }) => (accounts?.isCompromisePending ? COMPROMISE_POLL_MS : undefined),
@@ -192,10 +192,13 @@ export const createAccountAccessReconciler = (registry: ClusterAccountRegistry):
 /** No watch reports that MySQL has replaced a compromised password. */
 const COMPROMISE_POLL_MS = 1_000;
 
-const describeRemainingDefiners = (objects: readonly string[]): string | undefined =>
+const describeRemainingDefiners = (
+  objects: readonly string[],
+  { name, namespace }: ReconcileContext["cluster"]["metadata"],
+): string | undefined =>
   objects.length === 0
     ? undefined
-    : `The accounts of deleted MySQLUsers cannot log in, but are kept as the definers of ${summariseFindings(objects, MAX_REPORTED_ITEMS)}. Drop these objects, or run for each such account: kubectl porpoise users reassign NAME --to=ACCOUNT.`;
+    : `The accounts of deleted MySQLUsers cannot log in, but are kept as the definers of ${summariseFindings(objects, MAX_REPORTED_ITEMS)}. Drop these objects, or run for each such account: kubectl porpoise users reassign NAME --to=ACCOUNT --on=${name} -n ${namespace}.`;
 
 function describeSiteRole({
   observed: { sourceCluster },
