@@ -1,6 +1,7 @@
 /**
  * Plans the logins that warm mysqld's authentication cache: which accounts this pod can log in to, and how.
  */
+import { UNUSABLE_PASSWORD_HASH } from "../../../../api/mysql/passwordHash";
 import { quoteString } from "../../../../api/mysql/quote";
 import type { SqlRow } from "../../../mysqld/connections/session";
 
@@ -91,7 +92,8 @@ function chooseTransport(
     ["network", (one: CacheWarmingAccount) => one.matchesNetwork],
   ] as const;
   const possible = transports.flatMap(([transport, matches]) => {
-    const matching = namesakes.filter(matches);
+    // A closed account is locked anyway.
+    const matching = namesakes.filter((one) => matches(one) && one.hashes[0] !== UNUSABLE_PASSWORD_HASH);
     const isSafe = matching.every(({ hashes }) => hashes.join() === account.hashes.join());
     return matching.includes(account) && isSafe ? [{ transport, matchCount: matching.length }] : [];
   });

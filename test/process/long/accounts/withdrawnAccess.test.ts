@@ -73,6 +73,7 @@ async function logIn(user: string, { host } = primary): Promise<Connection> {
     user,
     password,
     database: "orders",
+    allowPublicKeyRetrieval: user !== "migrator",
   });
   connection.on("error", () => undefined);
   connections.push(connection);
@@ -141,6 +142,7 @@ test("a delayed replica admits the account again once it has applied the change"
 
 test("keeps a definer that cannot log in until its objects are gone", async () => {
   await apply("migrator", { grants: OWNER });
+  await until("the first login", async () => (await attemptAs("migrator")) === "ok");
   const migrator = await logIn("migrator");
   await migrator.query("CREATE TRIGGER logged AFTER INSERT ON t FOR EACH ROW INSERT INTO audit VALUES ()");
   await migrator.query("CREATE VIEW v AS SELECT * FROM t JOIN audit USING (id)");
@@ -154,7 +156,9 @@ test("keeps a definer that cannot log in until its objects are gone", async () =
   ]);
 
   await apply("migrator", { grants: OWNER, hosts: ["127.%"] });
-  expect([await useObjects(), await attemptAs("migrator")]).toEqual([["ok", "ok"], "ok"]);
+  expect(await useObjects()).toEqual(["ok", "ok"]);
+  // Without TLS, a first login works only after the agent has warmed the authentication cache.
+  await until("a login from the new host", async () => (await attemptAs("migrator")) === "ok");
   expect(statusOf("migrator")).toMatchObject({
     hosts: ["127.%"],
     keptDefiners: ["trigger orders.logged (migrator@%)", "view orders.v (migrator@%)"],
