@@ -117,14 +117,6 @@ export class WithdrawalGuard {
     }
   }
 
-  /** Restores the refusal of logins after `init_connect` has been set. @throws the server's error */
-  reapplyRefusals(): Promise<void> {
-    return this.serialise(async () => {
-      const { unapplied } = await this.load();
-      if (unapplied.length > 0) await this.refuseLogins(unapplied);
-    });
-  }
-
   /** `fetched` is undefined on the primary. @throws the server's error */
   enforce(fetched?: WithdrawalsResponse): Promise<void> {
     return this.serialise(async () => {

@@ -1,4 +1,5 @@
 /** Refuses the connections of certain accounts, with a statement in front of the user's `init_connect`. Pure. */
+import { quoteString } from "../../../api/mysql/quote";
 import { buildSetInitConnectPrefixSql } from "./heldLogins";
 
 const MARK = "porpoise refuses logins";
@@ -16,8 +17,14 @@ export function buildLoginRefusal(
   return `DO UUID_TO_BIN(IF(CAST(CURRENT_USER() AS BINARY) IN (${names.join(",")}), _ascii ${toHex(LOGIN_REFUSAL_TEXT)}, NULL))`;
 }
 
+const REFUSAL_PATTERN = `/[*] ${MARK} [*]/ ([^;]*);`;
+
 export const findLoginRefusal = (initConnect: string): string =>
-  new RegExp(`/\\* ${MARK} \\*/ ([^;]*);`).exec(initConnect)?.[1] ?? "";
+  new RegExp(REFUSAL_PATTERN).exec(initConnect)?.[1] ?? "";
+
+/** Sets the user's own value, without interrupting the refusal. */
+export const buildSetUserInitConnectSql = (value = ""): string =>
+  `SET GLOBAL init_connect=CONCAT(IFNULL(REGEXP_SUBSTR(@@global.init_connect, '${REFUSAL_PATTERN}'), ''), ${quoteString(value)})`;
 
 export const buildSetLoginRefusalSql = (refusal: string): string =>
   buildSetInitConnectPrefixSql(MARK, refusal);

@@ -3,6 +3,7 @@
  * capped at the current innodb_io_capacity_max. Rejected options are therefore retried after all the others.
  */
 import { getErrorMessage } from "../../../utils/errorMessage";
+import { buildSetUserInitConnectSql } from "../clients/refusedLogins";
 import { getMysqlErrorNumber, type MysqlSession } from "../connections/session";
 import { buildSetGlobalSql } from "../sql";
 import type { DynamicOptionValues } from "./resetOptions";
@@ -99,7 +100,9 @@ async function setOne(
   option: string,
   value: string | undefined,
 ): Promise<string | undefined> {
-  const [statement] = buildSetGlobalSql({ [option]: value });
+  const [statement] = /^(loose.)?init.connect$/i.test(option)
+    ? [buildSetUserInitConnectSql(value)]
+    : buildSetGlobalSql({ [option]: value });
   if (statement === undefined) return undefined;
   const [result] = await session.query(statement, QUERY_TIMEOUT_MS);
   if (value === undefined || !result?.["warningStatus"]) return undefined;

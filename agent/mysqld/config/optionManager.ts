@@ -73,9 +73,7 @@ export class DynamicOptionManager {
   set({ again = false } = {}): void {
     this.setMaxBinlogSize();
     if (!again && this.server.runningPid !== undefined) this.result = { pending: true };
-    const { loginHold, withdrawals } = this.server;
-    const run = (): Promise<void> =>
-      loginHold.withHoldSuspended(() => this.setNow()).finally(() => withdrawals.reapplyRefusals());
+    const run = (): Promise<void> => this.server.loginHold.withHoldSuspended(() => this.setNow());
     this.pendingRun = this.pendingRun.then(run).catch((error: unknown) => {
       this.server.options.log("failed to set the MySQL options", { error: getErrorMessage(error) });
       this.scheduleRetry(UNANSWERED_RETRY_MS);

@@ -11,12 +11,13 @@ import { escape } from "mysql2";
 import { quoteIdentifier, quoteString, quoteStringList } from "../../../api/mysql/quote";
 import { pathExists } from "../../../utils/pathExists";
 import { fsyncPath } from "../../../utils/fsyncPath";
+import { CLOSED_ATTRIBUTE } from "../../accounts/users/mysqlAccounts";
 import { connectAsAgent, listPasswords } from "./passwordHistory";
 import type { AccountSecrets } from "../options";
 import { readSecretsWithHistory } from "./secrets";
 import type { SqlRow } from "../connections/session";
 import { listAgentAccounts } from "../sql";
-import { hashMysqlPassword } from "../../../api/mysql/passwordHash";
+import { UNUSABLE_PASSWORD_HASH } from "../../../api/mysql/passwordHash";
 
 /** The cluster is closed to clients while these queries run. */
 const QUERY_TIMEOUT_MS = 10_000;
@@ -155,15 +156,14 @@ const listBuiltInAccounts = (secrets: AccountSecrets): string[] => [
 const buildUserAccountFilter = (table: Table, secrets: AccountSecrets): string =>
   `NOT ${isAccountIn(GRANT_TABLES[table], listBuiltInAccounts(secrets))}`;
 
-/** Nobody knows the new password. The secondary password, other factors and the copy for replica clusters go too. */
+/** No password matches the new hash. The secondary password, other factors and the copy for replica clusters go too. */
 function buildVoidPasswordClause(metadata: object = {}): string {
-  const hash = hashMysqlPassword(randomBytes(24).toString("base64url"));
   const attributes = {
     additional_password: null,
     multi_factor_authentication: null,
     metadata: { porpoise_login: null, ...metadata },
   };
-  return `plugin = 'caching_sha2_password', authentication_string = ${quoteString(hash)}, User_attributes = JSON_MERGE_PATCH(COALESCE(User_attributes, '{}'), ${quoteString(JSON.stringify(attributes))})`;
+  return `plugin = 'caching_sha2_password', authentication_string = ${quoteString(UNUSABLE_PASSWORD_HASH)}, User_attributes = JSON_MERGE_PATCH(COALESCE(User_attributes, '{}'), ${quoteString(JSON.stringify(attributes))})`;
 }
 
 /**
@@ -210,8 +210,6 @@ export function buildReplaceGrantTablesSql(
   const all = [...removed, ...inserted, ...buildCloseDefinersSql(closed), ...digests];
   return ["START TRANSACTION", ...all, "COMMIT", "FLUSH PRIVILEGES"];
 }
-
-const CLOSED_ATTRIBUTE = "porpoise_closed";
 
 const isClosedAccount = (row: SqlRow): boolean =>
   String(row["User_attributes"]).includes(`"${CLOSED_ATTRIBUTE}": true`);

@@ -126,6 +126,21 @@ test("a restarted delayed replica never admits a withdrawn account", async () =>
   expect(results).not.toContain("ok");
 });
 
+test("a change of init_connect never interrupts the refusal", async () => {
+  await cluster.putIntent({
+    onlineConfig: { ...cluster.intent.onlineConfig, init_connect: "SET @greeting = 'é;'" },
+  });
+  const results: (string | number)[] = [];
+  await until("the new value", async () => {
+    results.push(await attemptAs("locked", undefined, delayed));
+    const [rows] = await (await logIn("bystander", delayed)).query("SELECT @greeting greeting");
+    return JSON.stringify(rows).includes("é;");
+  });
+  const { init_connect: _, ...onlineConfig } = cluster.intent.onlineConfig ?? {};
+  await cluster.putIntent({ onlineConfig });
+  expect([...results, await attemptAs("locked", undefined, delayed)]).not.toContain("ok");
+});
+
 test("a delayed replica admits the account again once it has applied the change", async () => {
   await cluster.putIntent({ members: cluster.intent.members.map(({ name, role }) => ({ name, role })) });
   await until("reads on the replica", async () => (await attemptAs("lowered", undefined, delayed)) === "ok");
