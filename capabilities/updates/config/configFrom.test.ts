@@ -93,7 +93,7 @@ test.each([
   put("ConfigMap", "tuning", { "my.cnf": "\ufeff[mysqld]\r\ninnodb-page-cleaners=2" });
   putEncodedSecret(bytes);
   await harness.reconcileTimes(3);
-  expect(effective()).toMatchObject({ max_connections: "500", innodb_page_cleaners: "2" });
+  expect([readSentOption("max_connections"), effective()?.["innodb_page_cleaners"]]).toEqual(["500", "2"]);
   expect(harness.condition("ConfigApplied").reason).not.toBe("Rejected");
 });
 
@@ -104,7 +104,7 @@ test.each([
   await ready();
   putEncodedSecret(bytes);
   await harness.reconcileTimes(3);
-  expect(effective()).toMatchObject({ max_connections: "400", sort_buffer_size: "1M" });
+  expect([readSentOption("max_connections"), readSentOption("sort_buffer_size")]).toEqual(["400", "1048576"]);
   expect(harness.condition("ConfigApplied")).toMatchObject({
     reason: "Rejected",
     message: expect.stringContaining(
