@@ -3,7 +3,7 @@ import type { MySQLUserStatus } from "../../api/kinds/mysqluser";
 import type { AccountResource, UserResource } from "../../capabilities/accounts/users/resources";
 import { findResource } from "./admission";
 import { getErrorNumber, READ_ONLY_DATABASE } from "./client";
-import { getNeededRight, getPermissions } from "./model/expectations";
+import { listNeededRights, getPermissions } from "./model/expectations";
 import { findByName, getAccess, isPresent, listDefinedObjects, type State, type User } from "./model/state";
 import type { StoredObject } from "./model/steps";
 import type { SharedCluster } from "./sharedCluster";
@@ -96,16 +96,17 @@ async function checkObject(shared: SharedCluster, state: State, object: StoredOb
   const user = findByName(state.users, object.user);
   const account = user.accounts.find((one) => one.host === host)!;
   const { required, possible } = getPermissions(state, user, account);
-  const right = getNeededRight(object);
+  const rights = listNeededRights(object);
+  const shouldWork = rights.every((right) => required.has(right));
   const error = await runObject(shared, state, object);
   const subject = `${type} ${database}.${name} of ${user.name}@${host}`;
-  if (error !== undefined && (required.has(right) || getErrorNumber(error) === NO_SUCH_DEFINER))
+  if (error !== undefined && (shouldWork || getErrorNumber(error) === NO_SUCH_DEFINER))
     return [`${subject} fails: ${error}`];
   if (!isPresent(user) || getAccess(state, user.namespace) === "unlisted") return [];
   const isNamed = listBrokenObjects(shared, user).some((one) => one.includes(name));
-  if (required.has(right)) return isNamed ? [`${subject} has ${right}, but is in brokenObjects`] : [];
-  const isBroken = error !== undefined || (type === "event" && !possible.has(right));
-  return isBroken && !isNamed ? [`${subject} lacks ${right}, but is not in brokenObjects`] : [];
+  if (shouldWork) return isNamed ? [`${subject} works, but is in brokenObjects`] : [];
+  const isBroken = error !== undefined || (type === "event" && !rights.every((right) => possible.has(right)));
+  return isBroken && !isNamed ? [`${subject} cannot run, but is not in brokenObjects`] : [];
 }
 
 /** Returns the error, if any. An event cannot be run on demand, and a trigger not in a read-only database. */

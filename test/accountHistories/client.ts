@@ -62,7 +62,7 @@ export async function tryLogin(
       user,
       password,
       connectTimeout: TIMEOUT_MS,
-      ...(transport !== "none" && { ssl }),
+      ...(transport === "none" ? { allowPublicKeyRetrieval: true } : { ssl }),
     };
     const connection = await openConnection(options);
     const [{ account } = {}] = await runQuery(connection, "SELECT CURRENT_USER() account");

@@ -1,7 +1,7 @@
 /** Generates a history's first state and its steps. Each step depends only on the seed and the model's state. */
 import type { Dice } from "./dice";
 import { generateGrant } from "./generateGrant";
-import { getNeededRight, getPermissions } from "./model/expectations";
+import { listNeededRights, getPermissions } from "./model/expectations";
 import { foldName, getAccess, isPresent, type Server, type State, type User } from "./model/state";
 import {
   CLUSTER_NAMESPACE,
@@ -157,7 +157,11 @@ function listSqlChoices(dice: Dice, state: State, count: number): Choice[] {
           .flatMap((type) =>
             usable.map((database) => ({ type, database, name: `object${count}o`, ...definer })),
           )
-          .filter((object) => required.has(getNeededRight(object)) && !isSecondTrigger(state, object));
+          .filter(
+            (object) =>
+              listNeededRights(object).every((right) => required.has(right)) &&
+              !isSecondTrigger(state, object),
+          );
       }),
   );
   const [added, dropped] = [

@@ -306,7 +306,7 @@ function buildObjectSql(
 ): string {
   const body = {
     view: `AS SELECT id FROM ${database}.t`,
-    procedure: "() DO 1",
+    procedure: `() DO (SELECT COUNT(*) FROM ${database}.t)`,
     trigger: `BEFORE INSERT ON ${database}.t FOR EACH ROW DO 1`,
     event: "ON SCHEDULE EVERY 1 DAY STARTS NOW() + INTERVAL 1 DAY DO DO 1",
   }[type];

@@ -74,9 +74,14 @@ export function getPermissions(state: State, user: User, account: Account): Perm
 }
 
 /** Returns what the definer needs for the object to run. */
-export function getNeededRight({ type, database }: StoredObject): Right {
-  const privilege = { view: "SELECT", procedure: "EXECUTE", trigger: "TRIGGER", event: "EVENT" }[type];
-  return toRight(privilege, { database, table: type === "view" || type === "trigger" ? "t" : "*" });
+export function listNeededRights({ type, database }: StoredObject): Right[] {
+  const read = toRight("SELECT", { database, table: "t" });
+  return {
+    view: [read],
+    procedure: [toRight("EXECUTE", { database, table: "*" }), read],
+    trigger: [toRight("TRIGGER", { database, table: "t" })],
+    event: [toRight("EVENT", { database, table: "*" })],
+  }[type];
 }
 
 /** Returns whether a change must end the sessions of the account with this host. */
