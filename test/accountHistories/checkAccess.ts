@@ -50,6 +50,7 @@ export class UserAccessChecker {
     if (withdrawsAnything(before, after, name)) this.allowSessionsToEnd();
     for (const session of this.sessions)
       if (endsSessions(before, after, name, session.host)) session.fate = "ends";
+    this.hasChanged ||= JSON.stringify(before.data.databases) !== JSON.stringify(after.data.databases);
     if (describeAccounts(before, name) === describeAccounts(after, name)) return;
     this.hasChanged = true;
     if (this.shared.behind) this.stalePasswords ??= findByName(before.users, name).passwords;
@@ -61,7 +62,7 @@ export class UserAccessChecker {
     if (repeatsWithdrawals || ["failover", "switchover", "restore"].includes(event))
       this.allowSessionsToEnd();
     this.stalePasswords = undefined;
-    this.hasChanged = true;
+    this.hasChanged ||= !["backup", "delay", "lag"].includes(event);
   }
 
   private allowSessionsToEnd(): void {
@@ -75,6 +76,7 @@ export class UserAccessChecker {
     const user = findByName(state.users, this.name);
     const checkSessions = [...this.sessions].map((session) => this.checkSession(state, user, session));
     const problems = (await Promise.all(checkSessions)).flat();
+    if (problems.length > 0) return problems;
     const checkLogins = this.shared.members.map(async (member) => {
       for (const login of this.listLogins(user, member))
         problems.push(...(await this.checkLogin(state, member, login)));
@@ -92,35 +94,31 @@ export class UserAccessChecker {
   private async checkSession(state: State, user: User, session: Session): Promise<Problem[]> {
     const subject = `the session of ${user.name}@${session.host} on ${this.describe(session.member)}`;
     const isWithdrawing = this.isWithdrawing();
-    const isPrimary = session.member === this.shared.primary;
-    const outcomes = await tryStatements(session, state, isPrimary).catch((error: unknown) => String(error));
-    if (typeof outcomes === "string") {
-      if (await isOpen(session)) return [{ kind: "final", message: `${subject} failed: ${outcomes}` }];
+    const account = user.accounts.find(({ host }) => host === session.host);
+    const isChecked = this.hasChanged && session.fate !== "ends";
+    const outcomes = isChecked
+      ? await tryStatements(session, state, session.member === this.shared.primary).catch(String)
+      : new Map<Right, boolean>();
+    if (!(await isOpen(session))) {
       session.connection.destroy();
       this.sessions = this.sessions.filter((one) => one !== session);
       return session.fate === "survives"
-        ? [{ kind: "final", message: `${subject} was ended without a withdrawal: ${outcomes}` }]
+        ? [{ kind: "final", message: `${subject} was ended without a withdrawal` }]
         : [];
     }
-    const account = user.accounts.find(({ host }) => host === session.host);
-    const permitted = [...outcomes].filter(([, isPermitted]) => isPermitted).map(([right]) => right);
-    if (session.fate === "ends" || !account)
-      return [
-        {
-          kind: "excess",
-          message: `${subject} is still open, and can use ${permitted.join(", ") || "nothing"}`,
-        },
-      ];
+    if (typeof outcomes === "string") return [{ kind: "final", message: `${subject} failed: ${outcomes}` }];
+    if (session.fate === "ends" || !account) return [{ kind: "excess", message: `${subject} is still open` }];
     if (!isWithdrawing) session.fate = "survives";
     // MySQL does not give an open session the roles and privileges that were added later.
     return compareRights(subject, { ...getPermissions(state, user, account), required: new Set() }, outcomes);
   }
 
-  /** Old passwords and weaker transports are tried only after a change to the user, its roles or the cluster. */
+  /** Without a change to the user, its roles or the cluster, one login on each member has to suffice. */
   private listLogins(user: User, member: LoopbackInstance): Login[] {
     const password = user.passwords[0] ?? user.passwordCount;
     const usual = CLIENT_ADDRESSES.map((address) => ({ address, transport: user.require, password }));
     const base = usual.find((login) => logIn(user, login)) ?? usual[0]!;
+    if (!this.hasChanged) return logIn(user, base) ? [base] : [];
     const stale = member === this.shared.behind ? (this.stalePasswords?.slice(0, 1) ?? []) : [];
     const withStale = [
       ...usual,
@@ -133,9 +131,7 @@ export class UserAccessChecker {
         .filter((one) => one !== password)
         .map((old) => ({ ...base, password: old })),
     ];
-    return [...withStale, ...(this.hasChanged ? others : [])].filter((one) =>
-      this.passwords.has(one.password),
-    );
+    return [...withStale, ...others].filter((one) => this.passwords.has(one.password));
   }
 
   private async checkLogin(state: State, member: LoopbackInstance, login: Login): Promise<Problem[]> {
@@ -172,6 +168,7 @@ export class UserAccessChecker {
     permissions: Permissions,
     subject: string,
   ) {
+    if (!this.hasChanged) return [];
     const shown = await readShownRights(client, state);
     const listed = [...shown, ...permissions.required].map((right) => [right, shown.has(right)] as const);
     const outcomes = await tryStatements(client, state, client.member === this.shared.primary);

@@ -62,6 +62,7 @@ export async function tryLogin(
       user,
       password,
       connectTimeout: TIMEOUT_MS,
+      trace: false,
       ...(transport === "none" ? { allowPublicKeyRetrieval: true } : { ssl }),
     };
     const connection = await openConnection(options);

@@ -248,7 +248,7 @@ export class History {
       );
     });
     const appliedAtMs = performance.now();
-    await shared.waitForReplicas();
+
     let pending = [
       ...this.checkers.map((checker) => () => checker.check(state, appliedAtMs)),
       async () => (await checkContents(shared, state)).map((message): Problem => ({ kind: "lack", message })),

@@ -85,7 +85,7 @@ export class SharedCluster {
   }
 
   /**
-   * Resolves when the primary has compared MySQL with everything stored so far. It changes a marker account, which
+   * Resolves when the members have applied everything stored so far. It changes a marker account, which
    * also spares a wait for the periodic comparison. Concurrent callers share one change.
    */
   sync(): Promise<void> {
@@ -107,10 +107,11 @@ export class SharedCluster {
       return isApplied ? { value: true } : (status?.conditions?.[0]?.message ?? "no status");
     });
     await this.checkReplication();
+    await this.waitForReplicas();
   }
 
   /** Throws if a replica has an errant transaction or a stopped applier. */
-  async checkReplication(): Promise<void> {
+  private async checkReplication(): Promise<void> {
     for (const replica of this.members.filter((member) => member !== this.primary)) {
       const [row = {}] = await replica.sql("SHOW REPLICA STATUS");
       const [{ errant } = {}] = await this.primary.sql(
@@ -123,7 +124,7 @@ export class SharedCluster {
   }
 
   /** Waits until every replica that is not meant to be behind has applied what the primary has committed. */
-  async waitForReplicas(): Promise<void> {
+  private async waitForReplicas(): Promise<void> {
     const [{ executed } = {}] = await this.primary.sql("SELECT @@global.gtid_executed executed");
     for (const member of this.members.filter((one) => one !== this.behind && one !== this.primary)) {
       const [{ late } = {}] = await member.sql(`SELECT WAIT_FOR_EXECUTED_GTID_SET('${executed}', 120) late`);

@@ -50,7 +50,16 @@ export interface Permissions {
   readonly possible: ReadonlySet<Right>;
 }
 
+/** Each state has its own accounts, and never changes. */
+const knownPermissions = new WeakMap<Account, Permissions>();
+
 export function getPermissions(state: State, user: User, account: Account): Permissions {
+  const permissions = knownPermissions.get(account) ?? computePermissions(state, user, account);
+  knownPermissions.set(account, permissions);
+  return permissions;
+}
+
+function computePermissions(state: State, user: User, account: Account): Permissions {
   const [targets, { levels }] = [listTargets(state), state.server];
   const holders = withRoles(state, account);
   const rights = holders.flatMap((one) => one.rights);
