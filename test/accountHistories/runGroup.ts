@@ -42,6 +42,7 @@ export async function runGroup(seeds: readonly number[], options: GroupOptions):
   const reports = new Map<number, string>();
   const runAll = async (what: string, work: (history: History) => Promise<void>): Promise<void> => {
     await Promise.all(histories.map((history) => history.attempt(work)));
+    if (shared.failure !== undefined) throw new Error(shared.failure);
     for (const history of histories.filter(
       ({ seed, failure }) => failure !== undefined && !reports.has(seed),
     )) {
@@ -75,7 +76,11 @@ export async function runGroup(seeds: readonly number[], options: GroupOptions):
     await runAll("last check", (history) => history.check());
     return [...reports.values()];
   } catch (error) {
-    const report = `Seeds ${seeds[0]} to ${seeds.at(-1)} lost their cluster: ${getErrorMessage(error)}`;
+    const report = [
+      `The cluster failed: ${formatCommand(seeds, options)}`,
+      getErrorMessage(error),
+      ...(await shared.cluster.logTails()),
+    ].join("\n");
     options.log(report);
     return [...reports.values(), report];
   } finally {
@@ -84,14 +89,18 @@ export async function runGroup(seeds: readonly number[], options: GroupOptions):
   }
 }
 
+function formatCommand(seeds: readonly number[], { without }: HistoryOptions): string {
+  const omitted = without.length > 0 ? ` WITHOUT=${without.join()}` : "";
+  return `make test-accounts MYSQL=${TESTED_MYSQL_SERIES} SEED=${seeds[0]} HISTORIES=${seeds.length}${omitted}`;
+}
+
 function formatFailure(
   { seed, lines, failure = "" }: History,
   foldsCase: boolean,
-  { without }: HistoryOptions,
+  options: HistoryOptions,
 ): string {
-  const omitted = without.length > 0 ? ` WITHOUT=${without.join()}` : "";
   return [
-    `History ${seed} failed: make test-accounts MYSQL=${TESTED_MYSQL_SERIES} SEED=${seed} HISTORIES=1${omitted}`,
+    `History ${seed} failed: ${formatCommand([seed], options)}`,
     `  with lower_case_table_names=${Number(foldsCase)}`,
     ...lines.map((line, at) => `  ${at + 1}. ${line}`),
     ...failure.split("\n").map((line) => `  ! ${line}`),

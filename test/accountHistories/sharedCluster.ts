@@ -1,6 +1,7 @@
 /** The cluster that a group of histories shares: a primary, a replica, a witness, a read replica and the controller. */
 import { join } from "node:path";
 import type { Connection } from "mysql2/promise";
+import { getErrorMessage } from "../../utils/errorMessage";
 import {
   getDirectoryStore,
   prepareBackupJobConfig,
@@ -27,6 +28,8 @@ export class SharedCluster {
   certificate!: ClientCertificate;
   /** The replica that is delayed or lagging. */
   behind: LoopbackInstance | undefined;
+  /** Set if a fault has hit the whole cluster instead of one history. */
+  failure: string | undefined;
   private readonly namespaces = new Map<string, NamespaceAccess>();
   private applierBlocker: Connection | undefined;
   private backupPath = "";
@@ -89,12 +92,12 @@ export class SharedCluster {
    * also spares a wait for the periodic comparison. Concurrent callers share one change.
    */
   sync(): Promise<void> {
-    this.nextSync ??= this.runningSync
-      .catch(() => undefined)
-      .then(() => {
-        this.nextSync = undefined;
-        return (this.runningSync = this.changeMarker());
-      });
+    this.nextSync ??= this.runningSync.then(() => {
+      this.nextSync = undefined;
+      this.runningSync = this.changeMarker();
+      this.runningSync.catch((error: unknown) => (this.failure = getErrorMessage(error)));
+      return this.runningSync;
+    });
     return this.nextSync;
   }
 
@@ -195,7 +198,7 @@ export class SharedCluster {
   /** The applier waits for a table lock, as it would behind a long report. */
   private async blockApplier(): Promise<void> {
     this.behind = this.findReplica("voter");
-    this.applierBlocker = await this.behind.connectAsAgent();
+    this.applierBlocker = await this.behind.connect();
     await this.applierBlocker.query("LOCK TABLES app.lagging READ");
     await this.primary.sql("INSERT INTO app.lagging VALUES ()");
   }
