@@ -195,29 +195,8 @@ test-arm64: $(DEPS) ## Start, write to and stop an arm64 instance under QEMU (ne
 bench-failover-quick: $(DEPS) ## Kill the primary repeatedly under 8 writers and measure the downtime ## N=20 SEED= FAULT=pod-deleted|node-lost|node-drained (default: SIGKILL to mysqld)
 	@N=$(N) SEED=$(SEED) FAULT=$(FAULT) $(TSX) test/bench/quickFailover.ts
 
-bench-ready-time: $(DEPS) ## Measure the time from kubectl apply to Ready ## N=3
-	@N=$(N) $(TSX) test/bench/timeToReady.ts
-
-bench-soak: $(DEPS) ## Write under CPU pressure, count false failovers and verify every row on every instance ## MINUTES=120 CPU=90 (percent)
-	@$(TSX) test/bench/soak/main.ts
-
-bench-overload: $(DEPS) ## Measure how a cluster behaves under overload ## N= LOAD=scale-out|large-commits
-	@N=$(N) LOAD=$(LOAD) $(TSX) test/bench/overload.ts
-
-bench-power-loss: $(DEPS) ## Measure the recovery from power cuts by data size; needs 35 GiB of disk (no sandbox) ## GIB=1,10 ROUNDS=3
-	@$(TSX) test/bench/powerLoss.ts
-
 bench-many-users: $(DEPS) ## Measure the time until many MySQLUsers are Ready, and their idle cost ## N=500 MINUTES=2
 	@N=$(N) MINUTES=$(MINUTES) $(TSX) test/bench/manyUsers.ts
-
-bench-applications: $(DEPS) ## Record what MediaWiki and Graphite users see during a failover ## APPLICATION= SETTINGS= FAULT=; SANDBOX=1 connects through a real Service
-	@$(TSX) test/bench/applications/main.ts
-
-bench-rolling-restart: $(DEPS) ## Count the errors of connection pools in rolling restarts (no sandbox) ## N=10 RATE=100 COMMIT= ADDRESSES= DRIVERS= TOPOLOGY= PROXYSQL=
-	@$(TSX) test/bench/rollingRestart/main.ts
-
-bench-migration: $(DEPS) ## Migrate MediaWiki from MySQL 8.0 while pages are being edited (no sandbox)
-	@$(TSX) test/bench/applications/migration.ts
 
 ##@ Benchmarks that update docs/figures
 
@@ -225,15 +204,9 @@ bench-failover: $(DEPS) ## Measure the downtime of each fault, compared with Gro
 	@$(TSX) test/bench/trials/main.ts
 	@test "$(FORMS)" = none -o "$(KEEP)" = 1 || $(TSX) test/bench/topologies.ts failover
 
-bench-incidents: $(DEPS) ## Measure failovers with lagging replicas, stalls and CPU contention, compared with a release ## N=10 BASELINE_N=3 BASELINE=72e30824 ROWS=2,6 BUILDS=current|baseline|both BACKLOG_S=10 RESUME=1
-	@$(TSX) test/bench/incidents/main.ts
-
 bench-cost: $(DEPS) ## Compare throughput, commit latency and idle load with plain MySQL and Group Replication ## FORMS=none skips topologies and proxies
 	@$(TSX) test/bench/cost/main.ts
 	@test "$(FORMS)" = none || $(TSX) test/bench/topologies.ts cost
-
-bench-sysbench: $(DEPS) ## Compare sysbench oltp_read_write with three plain semi-synchronous servers ## ROUNDS=20 DURATION_S=5
-	@$(TSX) test/bench/cost/sysbench.ts
 
 bench-topologies: $(DEPS) ## Run only the topology and proxy parts of bench-failover and bench-cost ## FORM_N=5 FORM_REPEAT=1 FORM_ROWS= VARIANTS= PROXYSQL= ROUNDS=5 MS=4000
 	@$(TSX) test/bench/topologies.ts
@@ -246,24 +219,3 @@ bench-backup: $(DEPS) ## Measure backup, restore and archiving speed, and the ef
 
 bench-recovery: $(DEPS) ## Measure restores, rebuilds and backups, compared with a release; needs 62 GiB of disk ## GIB=10,3,3 SMALL_GIB=1 ROWS=restore,in-place,rebuild,backup,stock,throttled,memory BUILDS=current|baseline|both BASELINE=87626221 RESUME=1
 	@$(TSX) test/bench/recovery/main.ts
-
-bench-differential: $(DEPS) ## Compare the size and speed of differential and full backups (no sandbox) ## ROWS=1000000 ROUNDS=5
-	@$(TSX) test/bench/backup/differential.ts
-
-bench-transaction-search: $(DEPS) ## Compare kubectl porpoise transactions with mysqlbinlog and grep (no sandbox) ## MIB=1024 ROUNDS=3
-	@$(TSX) test/bench/backup/transactionSearch.ts
-
-bench-migration-speed: $(DEPS) ## Compare a migration's speed with mysqldump, mydumper and a plain replica (no sandbox) ## GIB=2 ONLY=copy,catch-up,memory
-	@$(TSX) test/bench/migration/main.ts
-
-bench-import: $(DEPS) ## Compare kubectl porpoise import with piping the same dump into mysql ## MIB=1024 ROUNDS=3 DEPLOYED=1 (use the running operator)
-	@$(TSX) test/bench/import.ts
-
-bench-logs: $(DEPS) ## Measure the overhead of each MySQL log and of reading 10,000 digests (no sandbox) ## ROUNDS=20 MS=2000
-	@ROUNDS=$(ROUNDS) MS=$(MS) $(TSX) test/bench/logs.ts
-
-bench-exporter: $(DEPS) ## Measure the cost of a Prometheus scrape on the primary (no sandbox) ## TABLES=10000 USERS=500 SCRAPES=20 ROUNDS=4 MS=15000
-	@TABLES=$(TABLES) USERS=$(USERS) SCRAPES=$(SCRAPES) ROUNDS=$(ROUNDS) MS=$(MS) $(TSX) test/bench/exporter.ts
-
-bench-day: $(DEPS) ## Measure a three-instance cluster's daily logs, metric series and monitoring CPU (no sandbox) ## WRITES=50 ROUNDS=4 MS=30000
-	@WRITES=$(WRITES) ROUNDS=$(ROUNDS) MS=$(MS) $(TSX) test/bench/dailyMonitoringVolume.ts

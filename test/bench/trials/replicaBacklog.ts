@@ -1,7 +1,6 @@
 /**
  * Makes both replicas lag with a schema change whose validation takes much CPU time. They start it only when the
- * primary has finished, and later commits queue behind it. Group Replication rejects tables without a key, so the
- * method of `make bench-incidents` does not work here.
+ * primary has finished, and later commits queue behind it.
  */
 import { connectWithCredentials, type ApplicationCredentials } from "../../kit/clients/access";
 import { sleep } from "../../kit/waits";
