@@ -108,9 +108,11 @@ export function endsSessions(before: State, after: State, name: string, host: st
 export function withdrawsAnything(before: State, after: State, name: string): boolean {
   const listHeld = (state: State): string[] =>
     findByName(state.users, name).accounts.flatMap((account) =>
-      withRoles(state, account)
-        .flatMap((one) => ["USAGE", ...one.rights, ...one.optionalRights, ...one.roles])
-        .map((right) => `${account.host}: ${right}`),
+      withRoles(state, account).flatMap((one) =>
+        ["USAGE", ...one.rights, ...one.optionalRights, ...one.roles].map(
+          (right) => `${account.host}, ${one.user}: ${right}`,
+        ),
+      ),
     );
   const [was, is] = [findByName(before.users, name), findByName(after.users, name)];
   const remaining = listHeld(after);

@@ -10,6 +10,7 @@ import {
 } from "./steps";
 
 export interface Account {
+  readonly user: string;
   readonly host: string;
   rights: Right[];
   /** Rights that the account may or may not have, because the manual leaves it open. */

@@ -75,7 +75,7 @@ export function applyEvent(before: State, event: ClusterEvent): State {
       const saved = findByName(state.backup.users, user).accounts.find((one) => one.host === host);
       if (!saved || accounts.some((one) => one.host === host)) continue;
       const optionalRights = [...saved.rights, ...saved.optionalRights];
-      accounts.push({ host, rights: [], optionalRights, roles: [], isClosed: true });
+      accounts.push({ user, host, rights: [], optionalRights, roles: [], isClosed: true });
     }
     delete state.backup;
   }
@@ -150,13 +150,22 @@ function convergeLogins(state: State, user: User): void {
     if (!hosts.includes(host) && listDefinedObjects(state, user, host).length === 0) return [];
     const isClosed = !hosts.some((declared) => declared === host || HOSTS[declared]?.includes(host));
     const found = user.accounts.find((account) => account.host === host);
-    return { host, rights: [], optionalRights: [], roles: [], ...found, isClosed };
+    return { user: user.name, host, rights: [], optionalRights: [], roles: [], ...found, isClosed };
   });
   if (!spec) return withdrawPasswords(user);
   if (user.passwords.length === 0) user.passwords = [++user.passwordCount];
   if (user.isOverlapOver) user.passwords = user.passwords.slice(0, 1);
   user.isLocked = spec.locked || getAccess(state, user.namespace) === "unlisted";
   user.require = spec.require;
+}
+
+/** A privilege on `*.*` also reaches the grant tables while the account has roles or is declared as one. */
+function listGrantTableRights({ users }: State, { name, spec }: User, rights: readonly Right[]): Right[] {
+  const usesRoles = spec?.roles.length !== 0 || users.some((other) => other.spec?.roles.includes(name));
+  return rights
+    .map(parseRight)
+    .filter(({ database, privilege }) => usesRoles && database === "*" && privilege !== "SELECT")
+    .map(({ privilege }) => toRight(privilege, { database: "mysql", table: "*" }));
 }
 
 /** Splits the declared grants and roles into what the namespace may have, and whether anything was left out. */
@@ -172,7 +181,7 @@ function selectPermitted(state: State, user: User, { grants, roles }: UserSpec) 
   return {
     isPermitted,
     rights: whole.flatMap((grant) => listRights(grant, levels)).filter(isPermitted),
-    optionalRights: all.filter(isPermitted),
+    optionalRights: [...all, ...listGrantTableRights(state, user, all)].filter(isPermitted),
     roles: isTenant ? [] : roles,
     isReduced: isTenant && (roles.length > 0 || !grants.every((grant) => suitsTenant(state, grant))),
     isTenant,
