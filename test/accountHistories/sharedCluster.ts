@@ -167,12 +167,11 @@ export class SharedCluster {
   }
 
   private async restore(): Promise<void> {
-    const { cluster } = this;
-    const replica = this.findReplica("voter");
+    const { cluster, primary } = this;
     const source = { store: getDirectoryStore(cluster), path: this.backupPath };
-    const data = join(replica.directory, "data");
+    const data = join(primary.directory, "data");
     await this.runJob("restore", prepareRestoreJobConfig(cluster, { ...source, data, beside: true }));
-    await new InPlaceRestoreDriver(cluster, replica).swap("prepared");
+    await new InPlaceRestoreDriver(cluster, primary).swap("prepared");
     this.primary = await cluster.waitForPrimary({ limitMs: CLUSTER_TIMEOUT_MS });
   }
 
