@@ -4,7 +4,7 @@ import type { AccountsReport } from "../../api/wire/accountsReport";
 import type { SourceClusterIntent, WriterRoleResponse, WriterRoleRequest } from "../../api/wire/site";
 import type { DesiredAccounts } from "../../api/wire/users";
 import type { WithdrawalsResponse } from "../../api/wire/withdrawals";
-import type { FetchWithdrawals } from "../accounts/withdrawal/guard";
+import type { FetchWithdrawals } from "../mysqld/withdrawal/guard";
 import type { ExplainResult } from "../mysqld/explain";
 import type { UpgradeChecker } from "../mysqld/lifecycle/upgradeCheck";
 import type { SqlRow } from "../mysqld/connections/session";

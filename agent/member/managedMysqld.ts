@@ -40,13 +40,14 @@ import {
 } from "../mysqld/clients/longTransactions";
 import { pollOnSharedTimer } from "../runtime/pollTimer";
 import { ReplicationLinkSession } from "../replicaCluster/linkClient";
+import { fetchSourceWithdrawals } from "../replicaCluster/sourceWithdrawals";
 import { SiteRoleManager } from "../replicaCluster/roleManager";
 import type { PodLogSettings } from "../supervisor/logFormat";
 import { watchRemoteRootSessions } from "../accounts/system/rootAccess";
 import { startSystemAccountSync } from "../accounts/system/systemAccounts";
 import type { LeadershipEpoch } from "../topology/member";
 import { DeclaredAccountsReconciler } from "../accounts/users/reconciler";
-import { WITHDRAWAL_POLL_INTERVAL_MS, type FetchWithdrawals } from "../accounts/withdrawal/guard";
+import { WITHDRAWAL_POLL_INTERVAL_MS, type FetchWithdrawals } from "../mysqld/withdrawal/guard";
 import { AuthCacheWarmer } from "../accounts/users/logins/authCacheWarmer";
 import type { MemberMysqld, SiteIntent, SqlBatchRunner } from "./control";
 import { SUPERVISOR_COMMAND } from "../supervisor/protocol";
@@ -251,7 +252,8 @@ export abstract class ManagedMysqld implements MemberMysqld {
   }
 
   followWithdrawals(fetchFromPrimary: FetchWithdrawals): void {
-    this.server.withdrawals.fetchFromPrimary = fetchFromPrimary;
+    this.server.withdrawals.fetchFromPrimary = async (after) =>
+      (await fetchFromPrimary(after)) ?? fetchSourceWithdrawals(this.server, this.site.status, after);
   }
 
   protected pollWithdrawals(): void {

@@ -15,7 +15,7 @@ import type { CloneProgress } from "./storage/cloneProgress";
 import { renderMyCnf, getMysqldTmpdir } from "./config/config";
 import { filterUserMyCnf } from "./config/filterUserConfig";
 import type { MemberStatus, TablespaceEncryption } from "../../api/wire/memberStatus";
-import { WithdrawalGuard } from "../accounts/withdrawal/guard";
+import { WithdrawalGuard } from "./withdrawal/guard";
 import { SwitchoverLoginHold } from "./clients/heldLogins";
 import { SESSION_IDLE_TIMEOUT_MS, PERSISTENT_SESSIONS_BY_ROLE } from "./connections/ownConnections";
 import { OomKillDetector } from "./lifecycle/oomKills";

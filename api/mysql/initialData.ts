@@ -36,6 +36,9 @@ export const ROOT_PRIVILEGES =
 export const ROOT_DYNAMIC_PRIVILEGES =
   "APPLICATION_PASSWORD_ADMIN, BACKUP_ADMIN, FLUSH_OPTIMIZER_COSTS, FLUSH_STATUS, FLUSH_TABLES, FLUSH_USER_RESOURCES, PASSWORDLESS_USER_ADMIN, RESOURCE_GROUP_ADMIN, RESOURCE_GROUP_USER, ROLE_ADMIN, SERVICE_CONNECTION_ADMIN, SHOW_ROUTINE, TABLE_ENCRYPTION_ADMIN, XA_RECOVER_ADMIN";
 
+/** The attribute of an account that is kept only as the definer of stored objects (docs/adr/0117). */
+export const CLOSED_ATTRIBUTE = "porpoise_closed";
+
 /** The value of the `porpoise` attribute on the root account for network access (`spec.rootAccess`). */
 export const REMOTE_ROOT_ATTRIBUTE = "rootAccess";
 /** An SQL condition that selects that account in mysql.user. */

@@ -32,6 +32,10 @@ const DECLARED_STATE = objectSchema({
   why: maybe(boundedText),
   /** For a user: the desired passwords are set on every host, even if something else was rejected. */
   hasPasswords: trueOrAbsentSchema,
+  /** For a user: none of its accounts can log in, even if something else was rejected. */
+  isLocked: trueOrAbsentSchema,
+  /** For a user: its sessions have been ended for the declared `compromisedAt`. */
+  hasEndedSessions: trueOrAbsentSchema,
   /** For a user: the hosts for which the account exists. */
   hosts: maybe(boundedList),
   /** For a user: the grants whose table does not exist yet, such as "SELECT on app.orders". */

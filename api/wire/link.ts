@@ -69,6 +69,7 @@ export const LINK_SUBJECT = {
   rows: "rows",
   feed: "feed",
   remotePrimary: "far",
+  withdrawals: "withdrawals",
 } as const;
 
 export const LINK_QUERY_SCHEMA = variant("about", [
@@ -82,6 +83,8 @@ export const LINK_QUERY_SCHEMA = variant("about", [
    * Runs statements on the external server, in a session that lasts as long as the connection to the link.
    */
   objectSchema({ about: literal(LINK_SUBJECT.rows), statements: listSchema(stringSchema) }),
+  /** Returns the source's withdrawn accounts after this serial (withdrawals.ts). */
+  objectSchema({ about: literal(LINK_SUBJECT.withdrawals), after: countSchema }),
   /** Returns the feed's status. */
   objectSchema({ about: literal(LINK_SUBJECT.feed), withSource: maybe(booleanSchema) }),
   /** Returns the remote primary's state once it has executed `gtids`, or after `forMs`. */

@@ -21,6 +21,19 @@ export const WITHDRAWAL_SCHEMA = objectSchema({
 });
 export type Withdrawal = InferMessage<typeof WITHDRAWAL_SCHEMA>;
 
+export const buildSelectWithdrawalsSql = (after: number): string =>
+  `SELECT user, host, serial FROM porpoise.withdrawal WHERE serial > ${after}`;
+
+export const parseWithdrawalRow = ({
+  user,
+  host,
+  serial,
+}: Readonly<Record<string, unknown>>): Withdrawal => ({
+  user: String(user),
+  host: String(host),
+  serial: Number(serial),
+});
+
 export const WITHDRAWALS_RESPONSE_SCHEMA = objectSchema({
   /** False if the member is not an open primary, in which case the list may be incomplete. */
   isPrimary: booleanSchema,

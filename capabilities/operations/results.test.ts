@@ -1,6 +1,5 @@
 /** Tests that the result of an operation claims only what was observed. */
 import { beforeEach, expect, test } from "vitest";
-import type { DataVerificationReport } from "../../api/wire/verification";
 import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
 import { restartProcedure } from "./restart";
 
@@ -21,7 +20,7 @@ test.each<[string, Partial<DataVerificationReport>, RegExp]>([
 ])("verify fails when %s", async (_, report, result) => {
   await harness.createReadyCluster();
   harness.agents.verificationReport = {
-    ...(harness.agents.verificationReport as DataVerificationReport),
+    ...harness.agents.verificationReport,
     rows: 0,
     done: true,
     ...report,

@@ -15,7 +15,7 @@ import { connectToBinlogSource } from "../binlog/source";
 import { ExternalReadOnlySession } from "../migration/reader";
 import { ExternalServerSession } from "../migration/server";
 import { readExternalSourceState, readSourceRole, type LateWriteObserver } from "../migration/state";
-import { readRemotePrimary } from "./remotePrimary";
+import { readRemotePrimary, readRemoteWithdrawals } from "./remotePrimary";
 import type { ClusterBinlogFeed } from "./clusterFeed";
 import type { ExternalCommitTracker } from "./externalCommits";
 
@@ -75,6 +75,10 @@ export class LinkQueryHandler {
     const { config, commitTracker } = this;
     const { readCommittedGtids } = commitTracker;
     if (query.about === LINK_SUBJECT.feed) return this.describeFeed(query.withSource === true);
+    if (query.about === LINK_SUBJECT.withdrawals)
+      return "outside" in config || !config.live
+        ? { isPrimary: true, withdrawals: [] }
+        : readRemoteWithdrawals(config.live, query.after);
     if (query.about === LINK_SUBJECT.remotePrimary) {
       if ("outside" in config || !config.live)
         throw new Error("the replication link is not configured to connect to a remote primary");

@@ -5,6 +5,11 @@
 import { formatGtidSet, parseGtidSet } from "../../api/mysql/gtid";
 import { type RemotePrimaryState, type LinkQuery, type LINK_SUBJECT } from "../../api/wire/link";
 import {
+  buildSelectWithdrawalsSql,
+  parseWithdrawalRow,
+  type WithdrawalsResponse,
+} from "../../api/wire/withdrawals";
+import {
   connectToBinlogSource,
   getWrappedMysqlErrno,
   type BinlogSourceConnection,
@@ -48,6 +53,17 @@ export async function readRemotePrimary(
   } finally {
     session.close();
   }
+}
+
+export async function readRemoteWithdrawals(
+  endpoint: BinlogSourceEndpoint,
+  after: number,
+): Promise<WithdrawalsResponse> {
+  const session = await connectToBinlogSource({ ...endpoint, connectTimeoutMs: CONNECT_TIMEOUT_MS });
+  const rows = await readOptionalRows(session, buildSelectWithdrawalsSql(after)).finally(() =>
+    session.close(),
+  );
+  return { isPrimary: true, withdrawals: rows.map(parseWithdrawalRow) };
 }
 
 async function readOptionalRows(

@@ -1,6 +1,6 @@
 /** `spec.rootAccess` never touches accounts that Porpoise did not create. */
 import { expect, test } from "vitest";
-import { matchesAccountHost } from "../hosts";
+import { matchesAccountHost } from "../../../api/mysql/accountHosts";
 import {
   decideRemoteRoot,
   findOrphanedRemoteSessions,

@@ -5,7 +5,7 @@
  */
 import { isIP } from "node:net";
 import { quoteAccount, quoteString } from "../../../api/mysql/quote";
-import { matchesAccountHost } from "../hosts";
+import { matchesAccountHost } from "../../../api/mysql/accountHosts";
 import { IS_REMOTE_ROOT_SQL, REMOTE_ROOT_ATTRIBUTE } from "../../../api/mysql/initialData";
 import { SECRET_ACCOUNT_POLICIES } from "../../mysqld/credentials/accountPolicies";
 import type { MysqlCredentials } from "../../mysqld/options";

@@ -28,8 +28,7 @@ import {
 import { buildLiftProcedure } from "../../mysqld/connections/connectionLimitLift";
 import { quoteString } from "../../../api/mysql/quote";
 import { limitLockWaits } from "../../mysqld/connections/briefLockWaits";
-import { COMPROMISED_HASHES_ATTRIBUTE } from "../users/mysqlAccounts";
-import { parseUserAttributes } from "../users/passwordPolicy";
+import { parseCompromisedHashes } from "../users/mysqlAccounts";
 import { hasForeignGrantTables } from "../../mysqld/credentials/foreignTables";
 import {
   DELETE_STALE_ACCOUNT_DIGESTS_SQL,
@@ -309,10 +308,8 @@ async function hasCompromisedPassword(session: MysqlSession, { login }: SystemIt
     QUERY_TIMEOUT_MS,
   );
   return rows
-    .flatMap(
-      ({ attributes }) => parseUserAttributes(attributes).metadata?.[COMPROMISED_HASHES_ATTRIBUTE] ?? [],
-    )
-    .some((hash) => matchesPasswordHash(String(hash), login.password));
+    .flatMap(({ attributes }) => parseCompromisedHashes(attributes))
+    .some((hash) => matchesPasswordHash(hash, login.password));
 }
 
 /**

@@ -13,8 +13,9 @@ import {
   beginWithdrawals,
   completeWithdrawals,
   NO_SUCH_TABLE,
-} from "../withdrawal/table";
-import type { DeclaredStateChange, KeyedPlan, PrivilegeChange } from "./change";
+} from "../../mysqld/withdrawal/table";
+import type { DeclaredStateChange, PrivilegeChange } from "./change";
+import type { KeyedPlan } from "./resourcePlan";
 import { findLockHolder, type LockHolder } from "./lockHolder";
 
 type Session = Pick<MysqlSession, "query" | "batch">;

@@ -1,10 +1,11 @@
 /** Plans the statements that bring an account to its desired state, each with a description. */
+import { CLOSED_ATTRIBUTE } from "../../../api/mysql/initialData";
+import { UNUSABLE_PASSWORD_HASH } from "../../../api/mysql/passwordHash";
 import { quoteAccount, quoteString } from "../../../api/mysql/quote";
 import type { DeclaredStateChange } from "./change";
 import { planPrivilegeChanges } from "./privilegeChanges";
 import {
   ACCOUNT_OWNER_ATTRIBUTE,
-  CLOSED_ATTRIBUTE,
   COMPROMISED_ATTRIBUTE,
   COMPROMISED_HASHES_ATTRIBUTE,
   SEALED_LOGIN_ATTRIBUTE,
@@ -13,8 +14,12 @@ import {
 } from "./mysqlAccounts";
 import { arePasswordOptionsEqual, buildPasswordOptionsClause } from "./passwordPolicy";
 
+/** Checking a password against one hash takes 10 ms. */
+const MAX_COMPROMISED_HASHES = 8;
+
+/** An expired password is read as an empty hash, which as a new password would admit anyone. */
 const buildIdentifiedClause = (hash: string): string =>
-  `IDENTIFIED WITH caching_sha2_password AS ${quoteString(hash)}`;
+  `IDENTIFIED WITH caching_sha2_password AS ${quoteString(hash || UNUSABLE_PASSWORD_HASH)}`;
 
 /** Covers every property except the password, privileges and roles. */
 function buildOptionClauses(
@@ -109,13 +114,17 @@ function planOptions(
  */
 export function planCompromise(
   compromisedAt: string | undefined,
-  { user, host, hashes, compromisedAt: recorded }: ExistingMysqlAccount,
+  { user, host, hashes, compromisedHashes, compromisedAt: recorded }: ExistingMysqlAccount,
   keptHashes?: readonly string[],
 ): DeclaredStateChange[] {
   if (compromisedAt === undefined || compromisedAt === recorded) return [];
   if (Date.parse(compromisedAt) < Date.parse(recorded ?? "")) return [];
   const account = quoteAccount(user, host);
-  const withdrawn = keptHashes && hashes.filter((hash) => !keptHashes.includes(hash));
+  const withdrawn =
+    keptHashes &&
+    [...compromisedHashes, ...hashes.filter((hash) => !keptHashes.includes(hash))].slice(
+      -MAX_COMPROMISED_HASHES,
+    );
   const attributes = { [COMPROMISED_ATTRIBUTE]: compromisedAt, [COMPROMISED_HASHES_ATTRIBUTE]: withdrawn };
   return [
     {

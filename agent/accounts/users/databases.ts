@@ -8,7 +8,8 @@ import type { AccountHandover, DesiredDatabase } from "../../../api/wire/users";
 import { isReservedDatabase } from "../../../api/kinds/reservedNames";
 import { foldNameCase } from "../../../api/mysql/scopes";
 import type { SqlRow } from "../../mysqld/connections/session";
-import type { DeclaredResourcePlan, DeclaredStateChange } from "./change";
+import type { DeclaredStateChange } from "./change";
+import type { DeclaredResourcePlan } from "./resourcePlan";
 import { isOwnedBy } from "./ownership";
 
 /** The table is created when the first database is declared, so older clusters do not have it. */

@@ -3,12 +3,12 @@ import { quoteAccount } from "../../../api/mysql/quote";
 import type { AccountHandover, DesiredLogin, DesiredUser } from "../../../api/wire/users";
 import { matchesPasswordHash } from "../../../api/mysql/passwordHash";
 import type { MysqlCredentials } from "../../mysqld/options";
-import type { DeclaredResourcePlan } from "./change";
+import type { DeclaredResourcePlan } from "./resourcePlan";
 import { planAccountUpdate, planAccountCreation, planCompromise, planPasswordChanges } from "./changes";
 import { type MysqlAccountState, type ExistingMysqlAccount } from "./mysqlAccounts";
 import { normaliseAccountHosts, buildDesiredAccounts, type DesiredAccountContext } from "./desiredAccounts";
 import { isOwnedBy } from "./ownership";
-import { planAccountDrop, planKeptDefiner } from "./surplusAccounts";
+import { describeOpenDefiner, planAccountDrop, planKeptDefiner } from "./surplusAccounts";
 
 export interface UserPlanContext extends DesiredAccountContext {
   readonly accounts: ReadonlyMap<string, ExistingMysqlAccount>;
@@ -20,24 +20,36 @@ export interface UserPlanContext extends DesiredAccountContext {
   readonly definers?: ReadonlyMap<string, string>;
 }
 
-/** A present user without hashes keeps the passwords of its existing accounts, and gets no new ones. */
+/** A present user without hashes keeps the passwords of its existing accounts. If it has none, none is created. */
 export function planUserChanges(user: DesiredUser, context: UserPlanContext): DeclaredResourcePlan {
   const { owner, name, present } = user;
   const reserved = context.checkReservedName(name);
   if (reserved !== undefined)
     return { owner, changes: [], problem: reserved, shouldBeAbsent: !present, hosts: [] };
   const namesakes = [...context.accounts.values()].filter((one) => one.user === name);
-  const owned = namesakes.filter((one) => isOwnedBy(one.owner, user, context.handover));
+  const owned = namesakes.filter((one) => isOwnAccount(one, user, context));
   if (!present) return planAbsentUser(user, owned, context);
-  const stranger =
+  const foreignAccount =
     user.isTenant && namesakes.find((one) => !owned.includes(one) && !isSameNamespace(one.owner, owner));
-  if (!stranger) return planPresentUser(user, owned, context);
+  if (!foreignAccount) return planPresentUser(user, owned, context);
   // A session gets the database privileges of every account with its user name whose host matches the client.
   const locked = planPresentUser({ ...user, locked: true, hashes: [] }, owned, context);
   const effect = owned.length === 0 ? "was not created" : "is locked";
-  const problem = `Account ${name} ${effect}, because it would share the privileges of ${name}@${stranger.host}, which does not belong to this namespace. Choose another name.`;
+  const problem = `Account ${name} ${effect}, because it would share the privileges of ${name}@${foreignAccount.host}, which does not belong to this namespace. Choose another name.`;
   return { ...locked, problem };
 }
+
+/** A closed account would otherwise have been dropped, so it is free for a new resource in its namespace. */
+const isOwnAccount = (
+  account: ExistingMysqlAccount,
+  user: DesiredUser,
+  { handover }: UserPlanContext,
+): boolean =>
+  isOwnedBy(account.owner, user, handover) ||
+  (account.isClosed === true &&
+    user.hashes.length > 0 &&
+    isSameNamespace(account.owner, user.owner) &&
+    normaliseAccountHosts(user).includes(account.host));
 
 const isSameNamespace = (owner: string | undefined, other: string): boolean =>
   owner?.split("/")[0] === other.split("/")[0];
@@ -56,15 +68,19 @@ function planPresentUser(
   const roles = user.roles.filter((role) => checkRole(role) === undefined);
   const declared = buildDesiredAccounts({ ...user, roles }, context);
   const mayCreate = user.hashes.length > 0 && (owned.length > 0 || roles.length === user.roles.length);
-  const desired = mayCreate ? declared : keepExistingLogins(declared, owned, user);
+  const desired = mayCreate ? declared : keepExistingLogins(declared, owned, { ...user, ...context });
   const plans = desired.map((account) => planAccount(account, user, context));
   const hosts = normaliseAccountHosts(user);
   const surplus = owned.filter(({ host }) => !hosts.includes(host));
+  const removals = planRemovals(user, { surplus, desired, owned }, context);
   const why = [
     ...user.roles.flatMap((role) => checkRole(role) ?? []),
     ...plans.flatMap((one) => one.problem ?? []),
+    ...removals.definers.flatMap(({ account, isKept }) =>
+      isKept ? describeOpenDefiner(account, hosts) : [],
+    ),
   ];
-  const removals = planRemovals(user, { surplus, desired, owned }, context);
+  const hasAllPasswords = mayCreate && desired.every((one) => hasPasswords(one, context));
   return {
     owner,
     ...removals,
@@ -72,7 +88,9 @@ function planPresentUser(
     ...(why.length > 0 && { problem: why.join(" ") }),
     shouldBeAbsent: false,
     hosts: listOpenHosts(owned),
-    hasPasswords: mayCreate && desired.every((one) => hasPasswords(one, context)),
+    hasPasswords: hasAllPasswords,
+    hasEndedSessions: hasAllPasswords && user.compromisedAt !== undefined,
+    isLocked: user.locked && owned.every(({ locked }) => locked),
   };
 }
 
@@ -82,10 +100,14 @@ const listOpenHosts = (accounts: readonly ExistingMysqlAccount[]): string[] =>
 function keepExistingLogins(
   declared: readonly MysqlAccountState[],
   owned: readonly ExistingMysqlAccount[],
-  { require }: DesiredUser,
+  { require, accounts }: Pick<DesiredUser, "require"> & Pick<UserPlanContext, "accounts">,
 ): MysqlAccountState[] {
+  const open = owned.filter(({ isClosed }) => !isClosed);
   return declared.flatMap((desired) => {
-    const found = owned.find(({ host, isClosed }) => host === desired.host && !isClosed);
+    const existing = accounts.get(quoteAccount(desired.user, desired.host));
+    if (existing && !owned.includes(existing)) return [];
+    // A new host gets the passwords of the others, because it may replace them.
+    const found = open.find((one) => one === existing) ?? open[0];
     if (!found) return [];
     const tls = require === "x509" && found.tls.startsWith("/") ? found.tls : desired.tls;
     return [{ ...desired, hashes: found.hashes, tls, compromisedAt: undefined }];
@@ -132,9 +154,20 @@ export function planSecretAccountPasswords(
   // If a user changed the Secret while the controller was unavailable, the controller's request is stale. A
   // compromised password cannot wait until this pod has the new Secret.
   const isUrgent = found.some((one) => planCompromise(compromisedAt, one).length > 0);
+  const isMounted = (hash: string): boolean =>
+    account !== undefined && matchesPasswordHash(hash, account.password);
   const isOld =
-    !isDone && !isUrgent && !hashes.some((hash) => account && matchesPasswordHash(hash, account.password));
-  return { owner, changes: isOld ? [] : changes, shouldBeAbsent: false, hasPasswords: isDone };
+    !isDone &&
+    !isUrgent &&
+    (!hashes.some(isMounted) || found.some((one) => one.compromisedHashes.some(isMounted)));
+  const hasEndedSessions = isDone && compromisedAt !== undefined;
+  return {
+    owner,
+    changes: isOld ? [] : changes,
+    shouldBeAbsent: false,
+    hasPasswords: isDone,
+    hasEndedSessions,
+  };
 }
 
 /** Drops only the resource's own accounts and, with `adopt`, those that have no other owner. */
@@ -170,7 +203,7 @@ function planRemovals(
   user: DesiredUser,
   { desired, owned, surplus }: UserAccounts,
   context: UserPlanContext,
-): Pick<DeclaredResourcePlan, "changes" | "definers"> {
+): Required<Pick<DeclaredResourcePlan, "changes" | "definers">> {
   const definers = owned.flatMap((account) => {
     const objectsDigest = context.definers?.get(`${account.user}@${account.host}`);
     return objectsDigest === undefined ? [] : [{ account, objectsDigest, isKept: surplus.includes(account) }];
@@ -185,13 +218,14 @@ function planRemovals(
 
 /** Returns undefined if the account belongs to `declared`. `isAdopted` means that `declared` takes it over. */
 function findOwnershipConflict(
-  { user, host, owner: other }: ExistingMysqlAccount,
+  found: ExistingMysqlAccount,
   declared: DesiredUser,
-  { owners, handover }: UserPlanContext,
+  context: UserPlanContext,
 ): { readonly isAdopted: boolean; readonly message: string } | undefined {
-  if (isOwnedBy(other, declared, handover)) return undefined;
+  if (isOwnAccount(found, declared, context)) return undefined;
+  const { user, host, owner: other } = found;
   const account = `${user}@${host}`;
-  if (other !== undefined && owners.has(other))
+  if (other !== undefined && context.owners.has(other))
     return { isAdopted: false, message: `Account ${account} belongs to MySQLUser ${other}.` };
   const message = `Account ${account} already exists in MySQL and was not created by this MySQLUser. Set spec.adopt: true to adopt it.`;
   return { isAdopted: declared.adopt && !declared.isTenant, message };

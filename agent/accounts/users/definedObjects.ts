@@ -5,7 +5,7 @@ import { quoteAccount, quoteString } from "../../../api/mysql/quote";
 import { foldNameCase } from "../../../api/mysql/scopes";
 import { MAX_REPORTED_ITEMS, type DeclaredObjectState } from "../../../api/wire/accountsReport";
 import type { MysqlSession } from "../../mysqld/connections/session";
-import type { DefinerAccount } from "./change";
+import type { DefinerAccount } from "./resourcePlan";
 import { selectExistingTables } from "./failures";
 import { buildSelectGrantTablesSql, parseGrantTableRows, type ExistingMysqlAccount } from "./mysqlAccounts";
 import { hasPrivilege, listNeededPrivileges, type DefinedObject } from "./objectPrivileges";

@@ -5,6 +5,7 @@
 import { createHash } from "node:crypto";
 import type { DesiredAccounts, DesiredLogin, DesiredUser } from "../../../api/wire/users";
 import { buildDefinedObjectsSql } from "../../../api/mysql/definers";
+import { CLOSED_ATTRIBUTE } from "../../../api/mysql/initialData";
 import { quoteAccount } from "../../../api/mysql/quote";
 import { haveOverlappingGrantPatterns } from "../../../api/plan/privileges";
 import { isReservedAccount } from "../../../api/kinds/reservedNames";
@@ -21,10 +22,11 @@ import {
   withStoredNames,
 } from "./databases";
 import { planSecretAccountPasswords, planUserChanges, type UserPlanContext } from "./decide";
-import type { DeclaredStateChange, KeyedPlan } from "./change";
+import type { DeclaredStateChange } from "./change";
+import type { KeyedPlan } from "./resourcePlan";
 import { listEffectiveGrants } from "./desiredAccounts";
-import { parseGrantTableRows, buildSelectGrantTablesSql, CLOSED_ATTRIBUTE } from "./mysqlAccounts";
-import { NO_SUCH_TABLE } from "../withdrawal/table";
+import { parseGrantTableRows, buildSelectGrantTablesSql } from "./mysqlAccounts";
+import { NO_SUCH_TABLE } from "../../mysqld/withdrawal/table";
 import { READ_OUTDATED_ROUTER_REQUIRE, planRouterRequireChanges } from "./routerRequire";
 import { planPasswordPolicyChanges, SELECT_UNDECLARED_ACCOUNTS_SQL } from "./passwordPolicy";
 

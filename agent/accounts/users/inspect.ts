@@ -1,4 +1,5 @@
 /** Compares declared accounts and databases with a mysqld that may be read-only. */
+import { CLOSED_ATTRIBUTE } from "../../../api/mysql/initialData";
 import { matchesPasswordHash } from "../../../api/mysql/passwordHash";
 import type {
   AccountInventory,
@@ -11,8 +12,8 @@ import type { DesiredDatabase, DesiredUser } from "../../../api/wire/users";
 import type { AccountSecrets } from "../../mysqld/options";
 import type { MysqldServer } from "../../mysqld/server";
 import type { MysqlSession, SqlRow } from "../../mysqld/connections/session";
-import { ignoreMissingTable } from "../withdrawal/table";
-import type { DeclaredResourcePlan } from "./change";
+import { ignoreMissingTable } from "../../mysqld/withdrawal/table";
+import type { DeclaredResourcePlan } from "./resourcePlan";
 import {
   buildSelectDatabasesSql,
   parseDatabaseRows,
@@ -22,7 +23,7 @@ import {
 import { planUserChanges, type UserPlanContext } from "./decide";
 import { normaliseAccountHosts } from "./desiredAccounts";
 import { createReservedNameCheck, readDatabaseNames, readDefiners, readUsers } from "./detectDrift";
-import { ACCOUNT_OWNER_ATTRIBUTE, CLOSED_ATTRIBUTE } from "./mysqlAccounts";
+import { ACCOUNT_OWNER_ATTRIBUTE } from "./mysqlAccounts";
 
 const QUERY_TIMEOUT_MS = 10_000;
 const SELECT_OWNED_ACCOUNTS_SQL = `SELECT DISTINCT user name FROM mysql.user WHERE JSON_CONTAINS_PATH(User_attributes, 'one', '$.metadata.${ACCOUNT_OWNER_ATTRIBUTE}') AND User_attributes->'$.metadata.${CLOSED_ATTRIBUTE}' IS NULL`;

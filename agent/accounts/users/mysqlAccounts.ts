@@ -3,6 +3,7 @@
  * account.
  */
 import { quoteAccount, quoteIdentifier, quoteStringList } from "../../../api/mysql/quote";
+import { CLOSED_ATTRIBUTE } from "../../../api/mysql/initialData";
 import type { AccountLimits } from "../../../api/wire/users";
 import type { ResolvedPrivileges } from "../../../api/plan/privileges";
 import { formatDatabaseScope, GLOBAL_SCOPE } from "../../../api/mysql/scopes";
@@ -42,6 +43,8 @@ export interface ExistingMysqlAccount extends MysqlAccountState {
   /** The MySQLUser that created or adopted the account, if any. */
   readonly owner?: string;
   readonly routines: readonly RoutineGrant[];
+  /** The hashes of the passwords that were withdrawn as compromised. */
+  readonly compromisedHashes: readonly string[];
   /** The accounts that have this one as a role. */
   readonly grantees: readonly AccountName[];
 }
@@ -55,7 +58,6 @@ export interface RoutineGrant {
 
 export const ACCOUNT_OWNER_ATTRIBUTE = "porpoise";
 export const SEALED_LOGIN_ATTRIBUTE = "porpoise_login";
-export const CLOSED_ATTRIBUTE = "porpoise_closed";
 export const COMPROMISED_ATTRIBUTE = "porpoise_compromised";
 export const COMPROMISED_HASHES_ATTRIBUTE = "porpoise_compromised_hashes";
 
@@ -163,11 +165,15 @@ function parseUserRow(
     locked: row["account_locked"] === "Y",
     passwordOptions: parsePasswordOptions(row),
     isClosed: metadata?.[CLOSED_ATTRIBUTE] === true,
+    compromisedHashes: parseCompromisedHashes(row["User_attributes"]),
     ...(typeof compromisedAt === "string" && { compromisedAt }),
     ...(typeof owner === "string" && { owner }),
     ...(typeof sealedLogin === "string" && { sealedLogin }),
   };
 }
+
+export const parseCompromisedHashes = (attributes: unknown): string[] =>
+  [parseUserAttributes(attributes).metadata?.[COMPROMISED_HASHES_ATTRIBUTE] ?? []].flat().map(String);
 
 /** A required issuer or cipher was added manually. It makes the result differ, so that it is reverted. */
 function parseTlsRequirement(row: SqlRow): string {

@@ -12,7 +12,7 @@ import {
   scopeContainsScope,
   scopeCoversDatabase,
 } from "../../../api/mysql/scopes";
-import type { WithdrawnAccount } from "../withdrawal/table";
+import type { WithdrawnAccount } from "../../mysqld/withdrawal/table";
 import type { DeclaredStateChange, PrivilegeChange } from "./change";
 import type { AccountName, ExistingMysqlAccount, MysqlAccountState } from "./mysqlAccounts";
 

@@ -2,7 +2,8 @@
 import type { AccountsReport, DeclaredObjectState } from "../../../api/wire/accountsReport";
 import type { DesiredAccounts } from "../../../api/wire/users";
 import type { PlanFailure } from "./applyPlan";
-import type { DeclaredResourcePlan, PrivilegeChange } from "./change";
+import type { PrivilegeChange } from "./change";
+import type { DeclaredResourcePlan } from "./resourcePlan";
 import { listDesiredUsers } from "./detectDrift";
 import { describeLockWait } from "./lockHolder";
 
@@ -14,12 +15,14 @@ interface PlanProgress {
   readonly cluster?: string | undefined;
 }
 
+const FLAGS = ["hasPasswords", "isLocked", "hasEndedSessions"] as const;
+
 /** Returns undefined while the resource is still being applied. */
 export function buildDeclaredResourceState(
   plan: DeclaredResourcePlan,
   { failure, isFinal, cluster }: PlanProgress,
 ): DeclaredObjectState | undefined {
-  const { owner, changes, shouldBeAbsent, hosts, hasPasswords } = plan;
+  const { owner, changes, shouldBeAbsent, hosts } = plan;
   const isDone = changes.length === 0;
   const blocked = failure?.blocked;
   if (!isDone && !isFinal && !blocked) return undefined;
@@ -31,7 +34,7 @@ export function buildDeclaredResourceState(
     owner,
     state: shouldBeAbsent && isDone ? "absent" : progress,
     ...(why !== "" && { why }),
-    ...(hasPasswords === true && { hasPasswords }),
+    ...Object.fromEntries(FLAGS.filter((flag) => plan[flag]).map((flag) => [flag, true])),
     ...(hosts && { hosts }),
     ...(failure && listPendingPrivileges(failure)),
   };

@@ -6,7 +6,7 @@ import { isUnsafePrivilege } from "../../../api/mysql/grantRules";
 import { UNUSABLE_PASSWORD_HASH } from "../../../api/mysql/passwordHash";
 import { quoteAccount } from "../../../api/mysql/quote";
 import type { DesiredUser } from "../../../api/wire/users";
-import { hostIncludes } from "../hosts";
+import { hostIncludes, hostShadows } from "../../../api/mysql/accountHosts";
 import type { DeclaredStateChange } from "./change";
 import { planAccountUpdate } from "./changes";
 import type { ExistingMysqlAccount, MysqlAccountState } from "./mysqlAccounts";
@@ -21,6 +21,18 @@ export function planAccountDrop(account: ExistingMysqlAccount): DeclaredStateCha
   };
 }
 
+/** Reports a removed host that still admits more clients than the spec does. */
+export function describeOpenDefiner(
+  { user, host }: ExistingMysqlAccount,
+  hosts: readonly string[],
+): string[] {
+  const shadowed = hosts.find((one) => hostShadows(host, one));
+  if (shadowed === undefined || hosts.some((one) => hostIncludes(one, host))) return [];
+  return [
+    `Account ${user}@${host} can still log in. It defines stored objects, and locking it would also refuse the clients of ${shadowed}, because MySQL prefers its notation. Reassign the objects to ${user}@${shadowed}.`,
+  ];
+}
+
 /** `declared` lists the user's desired accounts, and is empty if the user is to be dropped. */
 export function planKeptDefiner(
   account: ExistingMysqlAccount,
@@ -28,8 +40,8 @@ export function planKeptDefiner(
   { owner, isTenant }: DesiredUser,
 ): readonly DeclaredStateChange[] {
   const { host } = account;
-  // MySQL would prefer a locked, more specific account to the declared one, and refuse its clients.
-  const wider = declared.find((one) => hostIncludes(one.host, host));
+  // MySQL could prefer the locked account to the declared one, and refuse its clients.
+  const wider = declared.find((one) => hostIncludes(one.host, host) || hostShadows(host, one.host));
   if (wider) return planAccountUpdate({ ...wider, host }, account, owner);
   // A session gets the database privileges of every namesake that matches its host, so these follow the spec.
   const [sibling] = declared;

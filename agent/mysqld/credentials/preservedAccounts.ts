@@ -11,7 +11,7 @@ import { escape } from "mysql2";
 import { quoteIdentifier, quoteString, quoteStringList } from "../../../api/mysql/quote";
 import { pathExists } from "../../../utils/pathExists";
 import { fsyncPath } from "../../../utils/fsyncPath";
-import { CLOSED_ATTRIBUTE } from "../../accounts/users/mysqlAccounts";
+import { CLOSED_ATTRIBUTE } from "../../../api/mysql/initialData";
 import { connectAsAgent, listPasswords } from "./passwordHistory";
 import type { AccountSecrets } from "../options";
 import { readSecretsWithHistory } from "./secrets";

@@ -29,3 +29,6 @@ export function createPasswordGenerator(passwords: MySQLClusterSpec["passwords"]
   };
   return () => generatePassword(wanted);
 }
+
+/** The key under which a Secret records its withdrawn passwords (docs/adr/0143). */
+export const COMPROMISE_KEY = "compromise";

@@ -12,7 +12,7 @@ import { readSecret, decodeSecretValue } from "../../core/cluster/secrets/secret
 import type { ReconcileContext } from "../../core/reconciler/context";
 import { buildClusterRef } from "../../core/lookups/siteClients";
 import { resolveClusterReference } from "../../core/lookups/sourceCluster";
-import { COMPROMISE_KEY } from "../users/compromise";
+import { COMPROMISE_KEY } from "../connection/password";
 
 /** With the record of a compromise, a promotion gives the withdrawn password no overlap. */
 const LOGIN_KEYS = {

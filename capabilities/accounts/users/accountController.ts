@@ -25,6 +25,7 @@ import { AccountResourceCache } from "./resourceCache";
 import { getClientCertificateSecretName } from "./clientCertificate";
 import { hasClusterAccountSettings, ClusterAccountRegistry, type ClusterAccountContext } from "./reconciler";
 import {
+  type SecretsAccess,
   getAccountResourceKey,
   isUserResource,
   type AccountResource,
@@ -34,7 +35,6 @@ import {
 import { reconcileClusterAccounts, type AccountReconcileDependencies } from "./reconcileAccounts";
 import { trackSecretWrites, type SecretsClient } from "./managedSecrets";
 import { getPasswordOverlapMs } from "./policy";
-import type { SecretsAccess } from "./restrictions";
 import { buildProxyLogin, ProxyAccountPublisher, type UserWithSecrets } from "./proxyAccounts";
 import { getConnectionSecretName, type PreparedUserLogin, type UserSecretsResult } from "./secrets";
 import { discardUserSecrets, hasWithdrawnSecret, reconcileUserSecrets } from "./reconcileSecrets";

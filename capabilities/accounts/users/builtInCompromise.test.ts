@@ -66,7 +66,7 @@ test.each([
       .join(),
   ).not.toContain(encodeURIComponent(leaked));
   expect(find(name).metadata.annotations?.[ANNOTATION.compromiseHandled]).toBeUndefined();
-  await report({ owner: `Secret ${name}`, state: "applied", hasPasswords: true });
+  await report({ owner: `Secret ${name}`, state: "applied", hasPasswords: true, hasEndedSessions: true });
   expect(find(name).metadata.annotations?.[ANNOTATION.compromiseHandled]).toBe(REQUEST);
 
   restartController();

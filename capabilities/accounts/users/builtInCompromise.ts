@@ -4,10 +4,9 @@ import type { DesiredLogin } from "../../../api/wire/users";
 import { toObjectRef, type Secret } from "../../../lib/kube/objects";
 import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
 import type { ReconcileContext } from "../../core/reconciler/context";
-import { createPasswordGenerator } from "../connection/password";
+import { COMPROMISE_KEY, createPasswordGenerator } from "../connection/password";
 import { emitRotationEvent, patchSecretValues } from "./builtInPasswords";
 import {
-  COMPROMISE_KEY,
   createUnusableRecord,
   describeCompromisedSecret,
   isCompromisedPassword,

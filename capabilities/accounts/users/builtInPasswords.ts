@@ -5,7 +5,7 @@
 import { computeMaxPasswordAgeMs } from "../../../api/kinds/passwordAge";
 import type { DesiredLogin } from "../../../api/wire/users";
 import { resourceNames } from "../../../api/kinds/names";
-import { createPasswordGenerator } from "../connection/password";
+import { COMPROMISE_KEY, createPasswordGenerator } from "../connection/password";
 import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
 import { toObjectRef, type Secret } from "../../../lib/kube/objects";
 import { buildEventObject, recordKubeEvents } from "../../../lib/kube/events";
@@ -19,7 +19,7 @@ import {
   advancePasswordRotation,
   type PasswordRecord,
 } from "./passwords";
-import { COMPROMISE_KEY, parseCompromiseRecord } from "./compromise";
+import { parseCompromiseRecord } from "./compromise";
 import { getPasswordOverlapMs } from "./policy";
 import { describePasswordChange, PASSWORD_HASHES_KEY, NEXT_PASSWORD_KEY } from "./secrets";
 import type { RecreatedSecretTracker } from "./recreatedSecrets";

@@ -15,8 +15,6 @@ import {
 import { generatePassword } from "../connection/password";
 import { createPasswordRecord, isPasswordInRecord, type PasswordRecord } from "./passwords";
 
-export const COMPROMISE_KEY = "compromise";
-
 export interface CompromiseRecord {
   /** The annotation values that have been acted on. A revert to one of them withdraws nothing. */
   readonly requests: readonly string[];

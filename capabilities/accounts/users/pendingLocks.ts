@@ -3,7 +3,7 @@
  * Like pending drops, they are recorded in `<cluster>-system`. The whole declaration is stored, because the agent
  * would revoke whatever a shorter one omits.
  */
-import type { AccountsReport } from "../../../api/wire/accountsReport";
+import type { AccountsReport, DeclaredObjectState } from "../../../api/wire/accountsReport";
 import { listSchema, objectSchema, parseWireMessageJson } from "../../../api/wire/schema";
 import { USER_DECLARATION, type DesiredUser } from "../../../api/wire/users";
 import type { Secret } from "../../../lib/kube/objects";
@@ -39,11 +39,13 @@ export const updatePendingAccountLocks = (
     return text.length > MAX_LENGTH ? undefined : text;
   });
 
+/** A recreated MySQLUser's declaration replaces the lock, and the agent of 0.6.0 reports only `applied`. */
+export const isLockApplied = ({ state, isLocked }: DeclaredObjectState): boolean =>
+  isLocked === true || state === "applied" || state === "absent";
+
 /** Returns the owners whose accounts are now locked, or follow a recreated MySQLUser. */
 export const findResolvedAccountLocks = (
   locks: readonly DesiredUser[],
   { users }: AccountsReport,
 ): string[] =>
-  locks.flatMap(({ owner }) =>
-    users.some((one) => one.owner === owner && one.state !== "blocked") ? owner : [],
-  );
+  locks.flatMap(({ owner }) => (users.some((one) => one.owner === owner && isLockApplied(one)) ? owner : []));

@@ -21,6 +21,7 @@ import {
 import { shouldExistInMysql } from "./desiredAccounts";
 import { classifyAccountResources } from "./classify";
 import {
+  type SecretsAccess,
   isLockedOnDeletion,
   isUserResource,
   getAccountResourceKey,
@@ -29,12 +30,7 @@ import {
   type UserResource,
 } from "./resources";
 import { clearResolvedDeletions, recordLocks, releaseResource, releaseWithoutMysql } from "./deletion";
-import {
-  chooseSecretsAccess,
-  restrictResource,
-  type SecretsAccess,
-  type UserRejection,
-} from "./restrictions";
+import { chooseSecretsAccess, restrictResource, type UserRejection } from "./restrictions";
 import type { UserWithSecrets } from "./proxyAccounts";
 import type { UserSecretsResult } from "./secrets";
 import { ACCOUNT_FAILURE_REQUEUE_MS, AccountBatchRunner } from "./batchRunner";

@@ -6,7 +6,7 @@
 import { ANNOTATION, LABEL } from "../../../api/kinds/labels";
 import { getAccountName, type MySQLUser } from "../../../api/kinds/mysqluser";
 import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
-import { createPasswordGenerator } from "../connection/password";
+import { COMPROMISE_KEY, createPasswordGenerator } from "../connection/password";
 import type { Secret } from "../../../lib/kube/objects";
 import { recordKubeEvents } from "../../../lib/kube/events";
 import {
@@ -32,7 +32,6 @@ import {
   type PasswordRecord,
 } from "./passwords";
 import {
-  COMPROMISE_KEY,
   createUnusableRecord,
   describeCompromisedSecret,
   isCompromisedPassword,

@@ -118,8 +118,10 @@ export class ClusterAccountRegistry {
   recordReport(cluster: string, sent: ClusterAccountContext | undefined, report: AccountsReport): void {
     const { users, isComplete } = report;
     if (isComplete) this.keptDefiners.set(cluster, listKeptDefiners(sent?.pendingDrops ?? [], report));
-    const known = (sent?.logins ?? []).filter(({ owner }) =>
-      users.some((state) => state.owner === owner && state.hasPasswords === true),
+    const known = (sent?.logins ?? []).filter(({ owner, compromisedAt }) =>
+      users.some(
+        (state) => state.owner === owner && (compromisedAt ? state.hasEndedSessions : state.hasPasswords),
+      ),
     );
     this.appliedHashes.set(cluster, new Set(known.flatMap(({ hashes }) => hashes)));
   }

@@ -68,3 +68,9 @@ export const formatAccountOwner = ({ metadata }: Pick<KubeObject, "metadata">): 
 
 export const getAccountResourceKey = (object: Pick<KubeObject, "kind" | "metadata">): string =>
   `${object.kind} ${formatAccountOwner(object)}`;
+
+/**
+ * `full` creates and updates the Secrets. `existing` updates them, but creates none for a resource that has no
+ * account. `readOnly` writes nothing. With `none`, the user has no password, so the agent creates nothing.
+ */
+export type SecretsAccess = "full" | "existing" | "readOnly" | "none";

@@ -9,7 +9,13 @@ import { listPermittedGrants } from "../../../api/mysql/grantRules";
 import { MySQLUserDefaults } from "../../../api/generated/mysqluser";
 import { trustsNamespace } from "./counterparts";
 import type { AccountReconcileOutcome } from "./outcome";
-import { isLockedOnDeletion, isUserResource, type AccountResource, type UserResource } from "./resources";
+import {
+  isLockedOnDeletion,
+  isUserResource,
+  type AccountResource,
+  type SecretsAccess,
+  type UserResource,
+} from "./resources";
 
 export interface UserRejection {
   /** The stored resource. */
@@ -51,12 +57,6 @@ function listUncontestedHosts(user: UserResource, namesakes: readonly UserResour
   const own = listHosts(user).filter((host) => !claimed.includes(host) || user.status?.hosts?.includes(host));
   return own.length > 0 ? own : listHosts(user);
 }
-
-/**
- * `full` creates and updates the Secrets. `existing` updates them, but creates none for a resource that has no
- * account. `readOnly` writes nothing. With `none`, the user has no password, so the agent creates nothing.
- */
-export type SecretsAccess = "full" | "existing" | "readOnly" | "none";
 
 export function chooseSecretsAccess(
   user: UserResource,

@@ -23,6 +23,7 @@ import {
 } from "./outcome";
 import { readCompromiseRequest } from "./compromise";
 import { ignoreStaleWrite, releaseResource, type DeletionDependencies } from "./deletion";
+import { isLockApplied } from "./pendingLocks";
 import { buildRestrictedOutcome, type UserRejection } from "./restrictions";
 import { findSecretProblem, type UserSecretsResult } from "./secrets";
 import type { AccountApiFailure } from "./apiFailure";
@@ -46,7 +47,7 @@ export const isKeptAfterDeletion = (
 /** A rejected grant does not delay a lock. */
 export function isDeletionComplete(object: AccountResource, state: DeclaredObjectState | undefined): boolean {
   if (object.metadata.deletionTimestamp === undefined || !state) return false;
-  return isLockedOnDeletion(object) ? state.state !== "blocked" : state.state === "absent";
+  return isLockedOnDeletion(object) ? isLockApplied(state) : state.state === "absent";
 }
 
 export function buildUnrecordedDefinerOutcome(
@@ -141,7 +142,7 @@ function findHandledCompromise(
   { login, state }: Pick<ResourceResult, "login" | "state">,
 ): string | undefined {
   const requests =
-    login && "record" in login && hasPasswords(state) ? (login.compromise?.requests ?? []) : [];
+    login && "record" in login && state?.hasEndedSessions ? (login.compromise?.requests ?? []) : [];
   const request = readCompromiseRequest(metadata);
   return requests.find((one) => one === request);
 }

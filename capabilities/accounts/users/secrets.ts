@@ -6,11 +6,11 @@ import type { ConditionReason } from "../../../api/kinds/conditions";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
 import { toSplitSecretValues, type SplitAddress } from "../connection/splitAddress";
-import { createPasswordGenerator } from "../connection/password";
+import { COMPROMISE_KEY, createPasswordGenerator } from "../connection/password";
 import { recordKubeEvents } from "../../../lib/kube/events";
 import type { ClientCertificateContext as Certificates } from "./clientCertificate";
 import { buildConnectionSecretValues, findDefaultDatabase, parseUriPassword } from "./connection";
-import type { UserResource } from "./resources";
+import type { SecretsAccess, UserResource } from "./resources";
 import { writeUserSecret, type SecretsClient, type UserSecretTarget } from "./managedSecrets";
 import type { AccountApiFailure } from "./apiFailure";
 import {
@@ -23,8 +23,7 @@ import {
   type PasswordRotationState,
 } from "./passwords";
 import { followReplicatedLogin, type ReplicatedLogin } from "./replicatedLogin";
-import { COMPROMISE_KEY, recordCompromise, type CompromiseRecord } from "./compromise";
-import type { SecretsAccess } from "./restrictions";
+import { recordCompromise, type CompromiseRecord } from "./compromise";
 
 export interface UserSecretsContext {
   readonly kube: SecretsClient;

@@ -48,7 +48,7 @@ import {
   type RestoreRecordStore,
 } from "./kind";
 import { findStoreVolumeNodes } from "./storeAffinity";
-import { describeOlderPodsWait } from "../../core/cluster/pods/olderPods";
+import { describeOlderPodsWait } from "../../core/reconciler/olderPods";
 import { listRevokedClusterIds } from "../../core/cluster/lifecycle/identity";
 import { commitDataSwap, revokeDataSwap, revokeOrphanedDataSwap } from "./commit";
 import { describeRemainingData, inferLiveData } from "./outcome";

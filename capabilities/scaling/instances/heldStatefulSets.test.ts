@@ -1,6 +1,6 @@
 /** Tests clusters with pods from before the previous release, through full reconciliations. */
 import { beforeEach, expect, test } from "vitest";
-import { isPodTooOld } from "../../../api/kinds/olderPods";
+import { isPodTooOld } from "../../../api/wire/olderPods";
 import type { StatefulSet } from "../../../lib/kube/objects";
 import { ClusterTestHarness, SAMPLE_VOTER_NAMES } from "../../../test/kit/controller/clusterHarness";
 import { makePodsOlder } from "../../../test/kit/controller/olderPods";

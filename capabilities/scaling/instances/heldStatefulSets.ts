@@ -1,5 +1,5 @@
 /**
- * The StatefulSets of a cluster with older pods keep their templates (core/cluster/pods/olderPods.ts), so that a pod
+ * The StatefulSets of a cluster with older pods keep their templates (core/reconciler/olderPods.ts), so that a pod
  * that is evicted returns with the same release as the others.
  */
 import { containsDesiredFields } from "../../../lib/kube/apply";

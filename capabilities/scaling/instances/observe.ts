@@ -8,7 +8,7 @@ import {
   type DeclaredMember,
 } from "../../../api/kinds/members";
 import { parseInstanceOrdinal } from "../../../api/kinds/names";
-import { isPodTooOld } from "../../../api/kinds/olderPods";
+import { isPodTooOld } from "../../../api/wire/olderPods";
 import { getUsableMemory } from "../../../api/plan/resize";
 import { parseOptionsJson, STARTUP_OPTIONS_ANNOTATION } from "../../core/cluster/options/startupOptions";
 import type { Pod, StatefulSet } from "../../../lib/kube/objects";

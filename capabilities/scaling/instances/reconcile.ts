@@ -42,7 +42,7 @@ import {
 import { computePodRevision, type MemberPodInput } from "./pod";
 import { holdsEmptyDirData, computeEmptyDirMaxUnavailable } from "./emptyDirStorage";
 import { holdStatefulSets } from "./heldStatefulSets";
-import { describeOlderPodsWait } from "../../core/cluster/pods/olderPods";
+import { describeOlderPodsWait } from "../../core/reconciler/olderPods";
 import { terminateLingeringPods } from "./lingering";
 import { updateAutoscalerAnnotations } from "./nodeAutoscalers";
 import { explainImagePullFailures } from "./pullSecrets";

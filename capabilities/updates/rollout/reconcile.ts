@@ -21,7 +21,7 @@ import { checkReplacement, getTemplateHold } from "../../core/restarts/preflight
 import { deleteTrialPods } from "../../core/restarts/preflight/trial";
 import { getInstancePodRef } from "../../core/cluster/objects";
 import { findAgentEndpoint } from "../../core/lookups/agentEndpoint";
-import { describeOlderPodsWait } from "../../core/cluster/pods/olderPods";
+import { describeOlderPodsWait } from "../../core/reconciler/olderPods";
 import { findWait } from "../../core/status/findWait";
 
 type StepResult = Pick<

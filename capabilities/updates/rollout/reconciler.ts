@@ -3,7 +3,7 @@ import type { Reconciler } from "../../core/reconciler/reconciler";
 import { REQUEUE_DEGRADED_MS } from "../../core/reconciler/requeueDelays";
 import type { ObservedClusterState } from "../../core/reconciler/observed";
 import { stalledCondition, type ClusterStatus } from "../../core/reconciler/statusFacts";
-import { buildOlderPodsConditions } from "../../core/cluster/pods/olderPods";
+import { buildOlderPodsConditions } from "../../core/reconciler/olderPods";
 import type { RolloutDelay } from "./pacing";
 import { reconcileRollout } from "./reconcile";
 

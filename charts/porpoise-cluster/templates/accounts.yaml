@@ -13,7 +13,7 @@
 {{- end }}
 {{- /* Helm deletes nothing of a protected cluster, so a removed user stays in the release and is locked. */}}
 {{- range (include "porpoise-cluster.removedUsers" . | fromJson).users }}
-{{- if and (eq .spec.deletionPolicy "lock") (hasKey .metadata.annotations "porpoise.dev/chart") (eq (get .metadata.annotations "helm.sh/resource-policy") "keep") }}
+{{- if and (ne .spec.deletionPolicy "retain") (hasKey .metadata.annotations "porpoise.dev/chart") (eq (get .metadata.annotations "helm.sh/resource-policy") "keep") }}
 {{- include "porpoise-cluster.object" (dict "root" $ "kind" "MySQLUser" "name" .metadata.name "spec" (set .spec "locked" true)) }}
 {{- end }}
 {{- end }}

@@ -23,7 +23,5 @@ test("link prints the link account's password instead of the members', if the ac
 
   const withEarlierAgents: MySQLCluster = { ...harness.cluster(), status: { term: 1 } };
   harness.kube.put(withEarlierAgents);
-  expect((await user.runCommand("link", "shop")).err).toContain(
-    "shop has no link account yet",
-  );
+  expect((await user.runCommand("link", "shop")).err).toContain("shop has no link account yet");
 });

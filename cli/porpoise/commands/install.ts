@@ -1,4 +1,4 @@
-import { PREVIOUS_RELEASE } from "../../../api/kinds/olderPods";
+import { PREVIOUS_RELEASE } from "../../../api/wire/olderPods";
 import {
   CONTROLLER_DEPLOYMENT_NAME,
   type InstallOptions,

@@ -1,6 +1,6 @@
 /** Refuses an upgrade that would skip the previous release for a running MySQL pod. */
 import { LABEL, MANAGER_NAME } from "../../../api/kinds/labels";
-import { isPodTooOld, PREVIOUS_RELEASE } from "../../../api/kinds/olderPods";
+import { isPodTooOld, PREVIOUS_RELEASE } from "../../../api/wire/olderPods";
 import type { Pod } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";
 

@@ -5,7 +5,7 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { isPodTooOld } from "../../../api/kinds/olderPods";
+import { isPodTooOld } from "../../../api/wire/olderPods";
 import type { Pod } from "../../../lib/kube/objects";
 import { getSandboxPaths } from "../../../sandbox/config";
 import { loadImageArchive } from "../../../sandbox/images";

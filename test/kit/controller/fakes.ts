@@ -8,7 +8,7 @@ import type { AccountsReport, DeclaredObjectState } from "../../../api/wire/acco
 import type { PasswordsResponse, PasswordsRequest } from "../../../api/wire/passwords";
 import type { UpgradeFinding } from "../../../api/wire/upgradeCheck";
 import type { DataVerificationReport, DataVerificationRequest } from "../../../api/wire/verification";
-import type { DesiredAccounts } from "../../../api/wire/users";
+import type { DesiredAccounts, DesiredUser } from "../../../api/wire/users";
 import type { ClusterIntent } from "../../../api/wire/intent";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { AGENT_SAFETY_LEVEL } from "../../../api/wire/safetyFixes";
@@ -219,10 +219,19 @@ export class FakeAgents implements AgentClient {
   readonly reportsByOwner = new Map<string, Partial<DeclaredObjectState>>();
 
   async accounts(): Promise<AccountsReport> {
-    const state = ({ owner, present }: { owner: string; present: boolean }): DeclaredObjectState => {
+    const state = ({
+      owner,
+      present,
+      compromisedAt,
+    }: Pick<DesiredUser, "owner" | "present" | "compromisedAt">): DeclaredObjectState => {
       const why = this.mysqlErrorsByOwner.get(owner);
       if (why !== undefined) return { owner, state: "refused", why };
-      return { owner, state: present ? "applied" : "absent", ...this.reportsByOwner.get(owner) };
+      return {
+        owner,
+        state: present ? "applied" : "absent",
+        ...(compromisedAt !== undefined && { hasEndedSessions: true }),
+        ...this.reportsByOwner.get(owner),
+      };
     };
     const { revision, users = [], usersWithoutPassword = [], databases = [] } = this.desiredAccounts ?? {};
     const isComplete = revision !== undefined;

@@ -19,7 +19,7 @@ export const startMysqld: MysqldActionHandler<"startMysqld"> = async ({ server }
 
 export async function startOrAdoptMysqld(server: MysqldServer): Promise<void> {
   if ((await server.readProcessState()).pid === undefined) await bootMysqld(server);
-  else if (await isStartupUnfinished(server)) await resumeMysqldStartup(server, () => stopAppliers(server));
+  else if (isStartupUnfinished(server)) await resumeMysqldStartup(server, () => stopAppliers(server));
 }
 
 /** The receiver keeps running, because the primary's commits may need its acknowledgements. */

@@ -190,6 +190,30 @@ test("keeps a definer that cannot log in until its objects are gone", async () =
   );
 });
 
+test("a renamed resource takes over a closed account, and no kept host shuts out a declared one", async () => {
+  await apply("author", { grants: OWNER, hosts: ["127.0.0.0/8"] });
+  await (await logIn("author")).query("CREATE VIEW authored AS SELECT * FROM t");
+  controller.applyUser("author", { grants: OWNER, hosts: ["127.0.%"] });
+  await until("the failure", () => statusOf("author")?.phase === "Failed");
+  const [rows] = await (await logIn("author")).query("SELECT CURRENT_USER() account");
+  expect(rows).toEqual([{ account: "author@127.0.0.0/8" }]);
+
+  controller.delete("MySQLUser", "author");
+  await until("the deletion", () => statusOf("author") === undefined);
+  expect(await attemptAs("author")).toBe("refused");
+  await apply("renamed", { name: "author", grants: OWNER, hosts: ["127.0.0.0/8"] });
+  expect(await attemptAs("author")).toBe("refused");
+  passwords.set("author", passwords.get("renamed") ?? "");
+  expect(await attemptAs("author", "SELECT * FROM authored")).toBe("ok");
+});
+
+test("a changed host keeps the password while the new Secret is missing", async () => {
+  await apply("mover", { grants: READ_WRITE, hosts: ["127.%"] });
+  controller.applyUser("mover", { grants: READ_WRITE, password: { secretName: "missing" } });
+  await until("the new host", () => statusOf("mover")?.hosts?.join() === "%");
+  expect(await attemptAs("mover")).toBe("ok");
+});
+
 test("a database change behind a transaction names it, and holds up no client or account", async () => {
   await apply("leaver", { grants: READ_WRITE });
   const holder = await logIn("bystander");

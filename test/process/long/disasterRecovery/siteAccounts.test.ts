@@ -11,7 +11,7 @@ import {
 } from "../../../kit/controller/siteAccountsHarness";
 import { LOOPBACK_PORTS } from "../../../kit/process/cluster";
 import { createLoopbackAgentClient } from "../../../kit/process/controllerAgents";
-import { waitFor } from "../../../kit/waits";
+import { waitFor, waitUntil } from "../../../kit/waits";
 import { SITE_CLUSTER_IDS, TwoSiteHarness } from "../../../kit/process/twoSites";
 
 const NAMES = { east: "a", west: "b" } as const;
@@ -136,4 +136,30 @@ test("the replica cluster reports what a promotion would change, and lists the r
   });
   await (await sites.leader("a")).sql("ALTER USER app IDENTIFIED BY 'changed at the source'");
   await expect.poll(readInventory, { timeout: 20_000 }).toMatchObject({ rejectedSecrets: ["app"] });
+});
+
+test("a delayed replica cluster shuts out a locked account without waiting for its delay", async () => {
+  const replica = sites.clusters.b;
+  await replica.putIntent({ site: { ...replica.intent.site, delayMs: 3_600_000 } });
+  const [instance] = replica.instances;
+  await waitUntil("the delay", async () =>
+    (await instance.sql("SHOW REPLICA STATUS")).some((row) => Number(row["SQL_Delay"]) > 0),
+  );
+  const password = harness.readSecret("east/supplied-mysql");
+  const login = { host: instance.host, port: LOOPBACK_PORTS.mysql, user: "supplied", password };
+  const connect = async () =>
+    (await createConnection({ ...login, ssl: { rejectUnauthorized: false } })).on("error", () => undefined);
+  const session = await connect();
+  await session.query("DO 1");
+  harness.apply("MySQLUser east/supplied", { ...MANIFESTS[2][2], locked: true });
+  await reconcileUntilEmpty(() =>
+    session.query("DO 1").then(
+      () => ["the session is open"],
+      () => [],
+    ),
+  );
+  await expect(connect().then((one) => one.query("DO 1"))).rejects.toThrow();
+  expect(await instance.sql("SELECT account_locked locked FROM mysql.user WHERE user = 'supplied'")).toEqual([
+    { locked: "N" },
+  ]);
 });

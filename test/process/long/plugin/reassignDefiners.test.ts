@@ -121,7 +121,7 @@ test("reassign changes nothing but the definer of awkward objects", async () => 
   create(`CREATE DEFINER=old PROCEDURE \`p \`\`;é\`(IN a VARCHAR(9) /* first */, OUT b INT) MODIFIES SQL DATA
       COMMENT 'it''s \\\\ a\\nnote 🐬' BEGIN -- DEFINER=old's\r\n\tSELECT 'a\\'\r\nb\0', "🐬"; # end\n
 DELIMITER: LOOP LEAVE DELIMITER; END LOOP; END @@@
-    CREATE DEFINER=old FUNCTION f(a INT) RETURNS VARCHAR(5) COLLATE utf8mb4_bin DETERMINISTIC RETURN 'x' -- last\n@@@
+    CREATE DEFINER=old FUNCTION f(a INT) RETURNS VARCHAR(5) CHARSET utf8mb4 COLLATE utf8mb4_bin DETERMINISTIC RETURN 'x' -- last\n@@@
     CREATE DEFINER=old PROCEDURE f() SQL SECURITY INVOKER SELECT /*+ MAX_EXECUTION_TIME(9) */ 1 /*!80000 + 1 */ @@@
     GRANT EXECUTE ON FUNCTION f TO reader @@@ GRANT ALTER ROUTINE, EXECUTE ON PROCEDURE f TO reader WITH GRANT OPTION @@@
     CREATE ALGORITHM=MERGE DEFINER=old VIEW z (a, b) AS SELECT id, note FROM t WHERE note <> 'é\\\\''' WITH LOCAL CHECK OPTION @@@

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { hostIncludes, mayMatchClient } from "../hosts";
+import { hostIncludes, hostShadows, mayMatchClient } from "../../../api/mysql/accountHosts";
 import { advanceGuardState, selectWithdrawnSessions } from "./guard";
 
 const withdrawal = (user: string, serial: number, host = "%") => ({ user, host, serial });
@@ -71,4 +71,15 @@ test.each([
   ["1%", "10.0.0.0/4", false],
 ])("the host %s includes %s: %s", (wide, narrow, expected) => {
   expect(hostIncludes(wide, narrow)).toBe(expected);
+});
+
+test.each([
+  ["10.0.0.0/8", "10.1.%", true],
+  ["10.0.0.0/8", "10.1.0.0/255.255.0.0", true],
+  ["10.0.0.0/8", "10.1.0.0/16", false],
+  ["10.0.0.0/8", "10.1.2.3", false],
+  ["10.0.0.0/8", "192.168.%", false],
+  ["%", "10.1.%", false],
+])("MySQL prefers the host %s for the clients of %s: %s", (wide, narrow, expected) => {
+  expect(hostShadows(wide, narrow)).toBe(expected);
 });

@@ -1,6 +1,6 @@
 /** Compares the host parts of account names as mysqld does. Pure. */
 import { BlockList, isIP } from "node:net";
-import { likePatternIncludes, matchesLikePattern } from "../../api/mysql/like";
+import { likePatternIncludes, matchesLikePattern } from "./like";
 
 /** Matches as mysqld does without name resolution: by address, by % and _ wildcards, or by netmask. */
 export function matchesAccountHost(host: string, address: string): boolean {
@@ -13,7 +13,7 @@ export function matchesAccountHost(host: string, address: string): boolean {
  * `mask` is like 255.255.0.0 or 16. An invalid mask matches everything, so that it causes no disconnections.
  */
 function isInSubnet(net: string, mask: string, address: string): boolean {
-  const bits = isIP(mask) === 4 ? countMaskBits(mask) : Number(mask);
+  const bits = parseMaskBits(mask);
   const [family, own] = [isIP(net), isIP(address)];
   if (family === 0 || !(bits >= 0 && bits <= (family === 6 ? 128 : 32))) return true;
   if (family !== own) return false;
@@ -23,8 +23,10 @@ function isInSubnet(net: string, mask: string, address: string): boolean {
   return list.check(address, type);
 }
 
-const countMaskBits = (mask: string): number =>
-  mask.split(".").reduce((sum, byte) => sum + Number(byte).toString(2).replaceAll("0", "").length, 0);
+const parseMaskBits = (mask: string): number =>
+  isIP(mask) !== 4
+    ? Number(mask)
+    : mask.split(".").reduce((sum, byte) => sum + Number(byte).toString(2).replaceAll("0", "").length, 0);
 
 /**
  * Whether a session may have logged in as an account with this host. `client` is the host in the process list,
@@ -42,12 +44,22 @@ export function hostIncludes(wide: string, narrow: string): boolean {
   return !narrow.includes("/") && likePatternIncludes(wide, narrow);
 }
 
+/**
+ * Whether MySQL prefers an account with the host `wide` for the clients of `narrow`. It tries CIDR notation first,
+ * then netmasks and then wildcards, whatever their width.
+ */
+export function hostShadows(wide: string, narrow: string): boolean {
+  const rank = (host: string): number =>
+    [/^[\d.]+$/, /\/\d+$/, /\//, /^/].findIndex((form) => form.test(host));
+  return rank(wide) < rank(narrow) && hostIncludes(wide, narrow);
+}
+
 /** Reads 10.1.2.3, 10.1.%, 10.1.0.0/16 and 10.1.0.0/255.255.0.0. */
 function parseIpv4Network(host: string): { readonly net: string; readonly bits: number } | undefined {
   const bytes = /^((?:\d+\.){1,3})%(?:\.%)*$/.exec(host)?.[1]?.split(".").slice(0, -1);
   const [net = "", mask = "32"] = bytes
     ? [[...bytes, 0, 0, 0].slice(0, 4).join("."), String(8 * bytes.length)]
     : host.split("/");
-  const bits = isIP(mask) === 4 ? countMaskBits(mask) : Number(mask);
+  const bits = parseMaskBits(mask);
   return isIP(net) === 4 && bits >= 0 && bits <= 32 ? { net, bits } : undefined;
 }

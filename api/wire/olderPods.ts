@@ -1,6 +1,6 @@
 /** An upgrade starts from the previous release: every running MySQL pod must have been created by it or later. Pure. */
 import type { V1PodSpec } from "@kubernetes/client-node";
-import { POD_ENV } from "../wire/paths";
+import { POD_ENV } from "./paths";
 
 export const PREVIOUS_RELEASE = "0.6.0";
 

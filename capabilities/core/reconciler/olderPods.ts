@@ -2,16 +2,16 @@
  * While a cluster has a pod from before the previous release, nothing may bring this release's agent into it, and
  * no data swap may begin. Everything that needs no new pod or agent continues. Pure.
  */
-import { usesEphemeralStorage } from "../../../../api/kinds/ephemeralStorage";
-import { PREVIOUS_RELEASE } from "../../../../api/kinds/olderPods";
+import { usesEphemeralStorage } from "../../../api/kinds/ephemeralStorage";
+import { PREVIOUS_RELEASE } from "../../../api/wire/olderPods";
 import {
   joinInstanceNames,
   stalledCondition,
   type ClusterStatusContext,
   type ConditionFinding,
-} from "../../reconciler/statusFacts";
-import { isStopRequested } from "../cluster";
-import type { ObservedInstance } from "../instance";
+} from "./statusFacts";
+import { isStopRequested } from "../cluster/cluster";
+import type { ObservedInstance } from "../cluster/instance";
 
 type Instances = readonly Pick<ObservedInstance, "pod">[] | undefined;
 

@@ -8,19 +8,11 @@ import { countSchema, listSchema, objectSchema, parseWireMessageJson } from "../
 import { WITHDRAWAL_SCHEMA, type Withdrawal, type WithdrawalsResponse } from "../../../api/wire/withdrawals";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import { groupByKey } from "../../../utils/groupBy";
-import { parseProcesslistRow, type ProcesslistRow } from "../../mysqld/clients/processlist";
-import {
-  buildLoginRefusal,
-  buildSetLoginRefusalSql,
-  findLoginRefusal,
-} from "../../mysqld/clients/refusedLogins";
-import {
-  isStatementRejected,
-  killMysqlConnection,
-  type MysqlSession,
-} from "../../mysqld/connections/session";
+import { parseProcesslistRow, type ProcesslistRow } from "../clients/processlist";
+import { buildLoginRefusal, buildSetLoginRefusalSql, findLoginRefusal } from "../clients/refusedLogins";
+import { isStatementRejected, killMysqlConnection, type MysqlSession } from "../connections/session";
 import { createSerialQueue } from "../../runtime/serialQueue";
-import { mayMatchClient } from "../hosts";
+import { mayMatchClient } from "../../../api/mysql/accountHosts";
 import { readWithdrawals } from "./table";
 
 /** Access must end within five seconds, and a replica cluster's replica is two polls away from the change. */
@@ -89,7 +81,9 @@ export class WithdrawalGuard {
   /** Answers a replica. @throws the server's error */
   async list(after: number): Promise<readonly Withdrawal[]> {
     const isKnown = this.checkedGtids !== undefined && after >= (this.state?.handledSerial ?? Infinity);
-    return isKnown ? [] : readWithdrawals(this.dependencies.session(), after);
+    // The primary of a replica cluster passes on those of its source.
+    const unapplied = this.state?.unapplied.filter(({ serial }) => serial > after) ?? [];
+    return [...(isKnown ? [] : await readWithdrawals(this.dependencies.session(), after)), ...unapplied];
   }
 
   /** Never rejects. */
@@ -99,8 +93,8 @@ export class WithdrawalGuard {
     try {
       const { handledSerial, unapplied } = await this.serialise(() => this.load());
       const fetched = await this.fetchFromPrimary?.(handledSerial).catch(() => NO_PRIMARY);
-      const news = fetched?.withdrawals ?? [];
-      const hasWork = news.length + unapplied.length + this.lateLogins.size > 0;
+      const fetchedWithdrawals = fetched?.withdrawals ?? [];
+      const hasWork = fetchedWithdrawals.length + unapplied.length + this.lateLogins.size > 0;
       // With nothing to refuse, a failure to read the local table must not keep readers out.
       if (fetched?.isPrimary !== false && !hasWork) this.fetchedAt = performance.now();
       if (hasWork || executedGtids !== this.checkedGtids) await this.enforce(fetched);

@@ -4,9 +4,13 @@
  * a new primary completes the rows that its predecessor left pending.
  */
 import { quoteString } from "../../../api/mysql/quote";
-import type { Withdrawal } from "../../../api/wire/withdrawals";
-import { getMysqlErrorNumber, type MysqlSession, type SqlRow } from "../../mysqld/connections/session";
-import { EVENTUAL_CONSISTENCY_SQL } from "../../mysqld/sql";
+import {
+  buildSelectWithdrawalsSql,
+  parseWithdrawalRow,
+  type Withdrawal,
+} from "../../../api/wire/withdrawals";
+import { getMysqlErrorNumber, type MysqlSession } from "../connections/session";
+import { EVENTUAL_CONSISTENCY_SQL } from "../sql";
 
 export const NO_SUCH_TABLE = 1146;
 const QUERY_TIMEOUT_MS = 10_000;
@@ -92,16 +96,10 @@ export async function completeWithdrawals(session: Session): Promise<boolean> {
 
 /** Returns the rows that this member has applied after the serial. @throws the server's error */
 export async function readWithdrawals(session: Session, after: number): Promise<Withdrawal[]> {
-  const select = `SELECT user, host, serial FROM porpoise.withdrawal WHERE serial > ${after}`;
+  const select = buildSelectWithdrawalsSql(after);
   // A member of a group must not wait for its backlog.
   const [, rows = []] = await session
     .batch([EVENTUAL_CONSISTENCY_SQL, select], QUERY_TIMEOUT_MS)
     .catch(ignoreMissingTable);
   return rows.map(parseWithdrawalRow);
 }
-
-const parseWithdrawalRow = ({ user, host, serial }: SqlRow): Withdrawal => ({
-  user: String(user),
-  host: String(host),
-  serial: Number(serial),
-});
