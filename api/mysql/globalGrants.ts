@@ -63,6 +63,12 @@ export function rewriteGlobalGrants({ privileges, dynamicPrivileges }: DeclaredG
   ]);
 }
 
+/** The databases that store accounts have no views, so this privilege gives no access to them. */
+const PLACEHOLDER = "SHOW VIEW";
+
+export const isPlaceholderGrant = (scope: string, name: string): boolean =>
+  name === PLACEHOLDER && ACCOUNT_DATABASES.some((database) => scope === formatExactDatabaseScope(database));
+
 /** The result is never empty, because without a grant of its own the database would match the pattern. */
 function listAccountDatabasePrivileges(name: string, { privileges }: DeclaredGrants): ReadonlySet<string> {
   const names = [...privileges].flatMap(([scope, own]) =>
@@ -70,5 +76,5 @@ function listAccountDatabasePrivileges(name: string, { privileges }: DeclaredGra
       ? [...own].filter((one) => scope !== GLOBAL_SCOPE || NON_WRITING.includes(one))
       : [],
   );
-  return new Set(names.length > 0 ? names : ["SHOW VIEW"]);
+  return new Set(names.length > 0 ? names : [PLACEHOLDER]);
 }

@@ -2,6 +2,7 @@
  * Plans the GRANT and REVOKE statements of one account. Grants come before revocations, so that an application is
  * not denied access in between.
  */
+import { isPlaceholderGrant } from "../../../api/mysql/globalGrants";
 import { isUnsafePrivilege, reachesSystemDatabases } from "../../../api/mysql/grantRules";
 import type { PrivilegesByScope } from "../../../api/mysql/overlappingGrants";
 import { GRANT_OPTION } from "../../../api/mysql/privilegeNames";
@@ -120,7 +121,9 @@ function planRevocations(desired: MysqlAccountState, actual: AccountGrants): Dec
     description: `${names.join(", ")} on ${scope} revoked from ${account}`,
   });
   const surplus = subtractPrivileges(actual.privileges, desired.privileges).map(([scope, names]) => {
-    const isLost = !names.every((name) => isGrantedElsewhere(desired, scope, name));
+    const isLost = !names.every(
+      (name) => isPlaceholderGrant(scope, name) || isGrantedElsewhere(desired, scope, name),
+    );
     // Nobody may keep a forbidden privilege by declaring a grant that fails.
     const isForbidden = names.some(isUnsafePrivilege) || (desired.isTenant && reachesSystemDatabases(scope));
     return {
