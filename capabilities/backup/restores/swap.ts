@@ -6,7 +6,7 @@
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import type { MySQLRestore } from "../../../api/kinds/mysqlrestore";
 import type { ObservedInstance } from "../../core/cluster/instance";
-import { reportsPrimaryRole } from "../../core/cluster/members/leadership";
+import { isWritablePrimary, reportsPrimaryRole } from "../../core/cluster/members/leadership";
 import type { ClusterMembers } from "../../core/cluster/members/members";
 import { type InactiveData, INACTIVE_DATA } from "../../../api/wire/restore";
 import { joinInstanceNames } from "../../core/reconciler/statusFacts";
@@ -154,6 +154,8 @@ const hasAcknowledgedClosure = (member: MemberStatus | undefined, pendingId: str
 
 /** The member has swapped its data. The others keep theirs until mysqld has shown that it can use the new data. */
 function decideCommit(situation: DataSwapInput, member: MemberStatus, clusterId: string): DataSwapStep {
+  // A swap that an earlier release ordered opens by itself, and its ID is then adopted like that of a recovery.
+  if (isWritablePrimary(member)) return wait(`the cluster to adopt the ID of ${member.name}`);
   if (member.mysqld === "running") return { action: "commit", clusterId };
   const reason = describeOpenTimeout(situation, member, situation.restore.status?.swap?.orderedTime);
   return reason === undefined
