@@ -5,20 +5,21 @@
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { joinInstanceNames, type ClusterStatusContext } from "../reconciler/statusFacts";
 
-const formatTarget = ({ cluster: { metadata } }: ClusterStatusContext): string =>
-  `${metadata.name} -n ${metadata.namespace}`;
+const formatLogsCommand = ({ cluster: { metadata } }: ClusterStatusContext): string =>
+  `kubectl porpoise logs ${metadata.name} -n ${metadata.namespace}`;
 
 /** Without `--instance`, both commands would act on the primary. */
 export function adviseOnLag(late: readonly MemberStatus[], facts: ClusterStatusContext): string {
   const { name, lagBlockerId } = late.find((one) => one.lagBlockerId !== undefined) ?? late[0] ?? {};
-  const target = `${formatTarget(facts)} --instance=${name}`;
+  const { metadata } = facts.cluster;
+  const target = `${metadata.name} -n ${metadata.namespace} --instance=${name}`;
   return lagBlockerId === undefined
     ? `wait for ${name} to catch up; to find sessions that block it, run: kubectl porpoise sessions ${target}`
     : `to end the session that blocks ${name}, and roll back its transaction, run: kubectl porpoise kill ${target} --id=${lagBlockerId}`;
 }
 
 export const adviseOnFailedClone = (facts: ClusterStatusContext): string =>
-  `wait for the clone; if its error persists, run: kubectl porpoise logs ${formatTarget(facts)}`;
+  `wait for the clone; if its error persists, run: ${formatLogsCommand(facts)}`;
 
 /** Returns undefined unless the only missing members are those that are being cloned or rebuilt. */
 export function adviseAwaitingClones({ members, observed }: ClusterStatusContext): string | undefined {
@@ -36,5 +37,5 @@ export function adviseOnMissingPrimary(facts: ClusterStatusContext): string | un
   const { assessments, needsRecovery } = facts.members;
   const wait = assessments.some(({ elected }) => elected) ? adviseAwaitingClones(facts) : undefined;
   if (wait !== undefined || !needsRecovery) return wait;
-  return `the members that respond cannot elect a primary, so bring back any missing member, and do not delete any volume; for details, run: kubectl porpoise logs ${formatTarget(facts)}`;
+  return `the members that respond cannot elect a primary, so bring back any missing member, and do not delete any volume; for details, run: ${formatLogsCommand(facts)}`;
 }
