@@ -36,8 +36,8 @@ import {
 const PROXIES = 2;
 /** Covers three periodic reconciles, by which time the new controller would have started any restart. */
 const OBSERVATION_MS = 95_000;
-/** The end-to-end tests' limit for a switchover. A further election is detected separately, by the term. */
-const MAX_WRITE_GAP_MS = 30_000;
+/** Allows for a switchover on two busy cores. A further election is detected separately, by the term. */
+const MAX_WRITE_GAP_MS = 3_000;
 
 export async function upgradeFromPreviousRelease(): Promise<void> {
   await runTimedStep("adding HAProxy to the cluster", addProxy);
