@@ -44,7 +44,7 @@ export async function buildMemberMysqlOptions(
     intents.current()?.members.find(({ name }) => name === instance)?.role;
   return {
     memberId: store.durable.memberId,
-    cluster: env.cluster,
+    cluster: `${env.cluster} -n ${env.namespace}`,
     paths: {
       datadir: paths.datadir,
       runDirectory: paths.runDirectory,

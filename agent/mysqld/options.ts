@@ -79,7 +79,7 @@ interface Host {
 
 export interface ManagedMysqldOptions {
   readonly memberId: MemberId;
-  /** The name of the MySQLCluster, for commands in messages. */
+  /** The MySQLCluster and its namespace, as arguments for commands in messages. */
   readonly cluster?: string;
   readonly paths: MysqlPaths;
   readonly command: readonly string[];

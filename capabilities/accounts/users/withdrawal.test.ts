@@ -119,11 +119,11 @@ describe("a generated password and client certificate", () => {
 });
 
 describe("a compromise of a generated password", () => {
-  test("replaces both passwords in the first document, and is complete when MySQL has the new one", async () => {
+  test("replaces both passwords in the first document, and is complete when the agent has ended the sessions", async () => {
     await apply({});
     const previous = readPassword();
     await editPassword("current");
-    harness.agents.reportsByOwner.set("retail/api", { state: "blocked" });
+    harness.agents.reportsByOwner.set("retail/api", { hasEndedSessions: undefined });
     harness.applyUser("api", {}, { annotations: { [ANNOTATION.compromised]: FIRST } });
     await harness.reconcile(1);
     expect([previous, "current", readPassword()].map(accepts)).toEqual([false, false, true]);

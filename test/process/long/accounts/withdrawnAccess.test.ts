@@ -223,7 +223,7 @@ test("a database change behind a transaction names it, and holds up no client or
   const readCondition = () =>
     controller.find("MySQLDatabase", "orders")?.status?.conditions?.find(({ type }) => type === "Ready");
   await until("the blocker's name", () => readCondition()?.status === "False");
-  expect(readCondition()?.message).toContain(`kubectl porpoise kill shop --id=${holder.threadId}`);
+  expect(readCondition()?.message).toContain(`kubectl porpoise kill shop -n test --id=${holder.threadId}`);
   await apply("joiner", { grants: READ_WRITE });
   controller.delete("MySQLUser", "leaver");
   await until("the drop", async () => (await attemptAs("leaver")) === "refused");
