@@ -32,3 +32,8 @@ test("the status update filter tells apart objects of the same name by kind and 
   const objects = [backup, { kind: "MySQLRestore", metadata }, backup, recreated];
   expect(objects.map(hasChanged)).toEqual([true, true, false, true]);
 });
+
+test("the status update filter forgets the least recently seen object", () => {
+  const objects = ["a", "b", "a", "c", "a", "b"].map((name) => ({ kind: "MySQLBackup", metadata: { name } }));
+  expect(objects.map(createStatusUpdateFilter(2))).toEqual([true, true, false, true, false, true]);
+});

@@ -53,8 +53,7 @@ export function getReconcileUrgency({ kind, metadata }: WatchedKubeObject): Reco
  * the next reconcile anyway.
  */
 export function createJobPodChangeFilter(): (object: WatchedKubeObject) => boolean {
-  // An evicted object's next event counts as a change. Unlike `max`, `maxSize` allocates nothing in advance.
-  const seen = new LRUCache<string, string>({ maxSize: MAX_TRACKED_OBJECTS, sizeCalculation: () => 1 });
+  const seen = createFingerprintCache();
   return (object) => {
     const { name, namespace, annotations, deletionTimestamp } = object.metadata ?? {};
     if (annotations?.[ANNOTATION.job] === undefined) return true;
@@ -70,13 +69,17 @@ export function createJobPodChangeFilter(): (object: WatchedKubeObject) => boole
 
 const MAX_TRACKED_OBJECTS = 50_000;
 
+/** An evicted object's next event counts as a change. Unlike `max`, `maxSize` allocates nothing in advance. */
+const createFingerprintCache = (maxSize = MAX_TRACKED_OBJECTS): LRUCache<string, string> =>
+  new LRUCache({ maxSize, sizeCalculation: () => 1 });
+
 /**
  * Returns a filter that is true only for changes by users or other controllers. A watch also delivers the
  * controller's own status patches, each of which would otherwise trigger another reconcile (pepr.md,
  * Watches).
  */
-export function createStatusUpdateFilter(): (object: WatchedKubeObject) => boolean {
-  const seen = new Map<string, string>();
+export function createStatusUpdateFilter(maxObjects?: number): (object: WatchedKubeObject) => boolean {
+  const seen = createFingerprintCache(maxObjects);
   return (object) => {
     const { name, namespace, uid, generation, deletionTimestamp, finalizers, labels, annotations } =
       object.metadata ?? {};
