@@ -119,7 +119,7 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
   backups: { after: ["restores"], reads: ["instances", "inPlaceRestore"], writes: ["backups"] },
   archive: { after: ["backups"], reads: ["instances"], writes: ["archive"] },
   monitoring: { writes: ["monitoring"] },
-  proxy: { after: ["restores"], reads: ["inPlaceRestore"], writes: ["proxies"] },
+  proxy: { after: ["restores"], reads: ["inPlaceRestore", "instances"], writes: ["proxies"] },
   binlog: { after: ["tls", "network"], writes: ["binlogService"] },
 
   // These remove or restart pods, so requested operations go first. Scale-in (`retirement`) needs the

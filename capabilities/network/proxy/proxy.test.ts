@@ -8,6 +8,7 @@ import {
   SAMPLE_CONTROLLER_SETTINGS,
 } from "../../../test/kit/controller/fakes";
 import { ClusterTestHarness } from "../../../test/kit/controller/clusterHarness";
+import { makePodsOlder } from "../../../test/kit/controller/olderPods";
 import { CLIENT_CA_BUNDLE_KEY } from "../../core/cluster/secrets/clientCaBundle";
 import { buildProxyDisruptionBudget, buildProxyDeployment, type Deployment } from "./deployment";
 import { buildHaproxyConfig, parseHaproxyConfigError } from "./haproxy/config";
@@ -162,6 +163,14 @@ test("the main Service switches to the proxies once they are ready, and back bef
 });
 
 const template = (): string => JSON.stringify(harness.kube.find<Deployment>(DEPLOYMENT)?.spec?.template);
+
+test("the proxies keep their template, but can be scaled, while a MySQL pod is too old", async () => {
+  await harness.createReadyCluster({ proxy: { type: "haproxy" } });
+  const before = template();
+  makePodsOlder(harness);
+  await harness.reconcileSpec({ proxy: { type: "haproxy", instances: 3, maxConnections: 7 } });
+  expect([template(), harness.kube.find<Deployment>(DEPLOYMENT)?.spec?.replicas]).toEqual([before, 3]);
+});
 
 /** Returns the distinct pod templates seen over several reconciles. */
 async function collectTemplates(runs: number): Promise<ReadonlySet<string>> {

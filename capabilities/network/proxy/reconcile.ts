@@ -13,6 +13,7 @@ import { findPodProblem } from "../../core/cluster/pods/podProblem";
 import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
 import type { ReconcileContext } from "../../core/reconciler/context";
 import { appendNameConflicts, type ObservedClusterState } from "../../core/reconciler/observed";
+import { describeOlderPodsWait } from "../../core/reconciler/olderPods";
 import { deleteOwnedObject, readOwnedObject } from "../../core/reconciler/ownedObject";
 import {
   isMainServiceRoutedToProxies,
@@ -92,10 +93,12 @@ async function applyProxies(
   const certificate = readProxyCertificateInfo(await kube.get<Secret>(tls));
   const stored = await readProxyWorkloads(context);
   const isPerNode = hasPerNodeProxies(cluster.spec);
-  const clusterId = chooseProxyClusterId(context, isPerNode ? stored.daemonSet : stored.deployment);
+  const workload = isPerNode ? stored.daemonSet : stored.deployment;
+  const clusterId = chooseProxyClusterId(context, workload);
   const build = isPerNode ? buildProxyDaemonSet : buildProxyDeployment;
   const built = build({ cluster, clusterId, proxy, kind, certificate }, settings);
-  const wanted = clusterId === context.clusterId ? built : withRestoredClusterId(built, context.clusterId);
+  const latest = clusterId === context.clusterId ? built : withRestoredClusterId(built, context.clusterId);
+  const wanted = describeOlderPodsWait(context.observed.instances) ? keepTemplate(latest, workload) : latest;
   const pods = await listProxyPods(context);
   const plan = planProxyPlacement(cluster, stored, pods);
   const mismatch = isPerNode ? await checkNodeSelection(context, stored.daemonSet, wanted) : undefined;
@@ -114,6 +117,12 @@ async function applyProxies(
     },
     ...appendNameConflicts(context, foreign),
   };
+}
+
+/** This release's proxies cannot route to the oldest agents, which do not serve the route. */
+function keepTemplate<T extends ProxyWorkload>(wanted: T, stored: ProxyWorkload | undefined): T {
+  const template = stored?.spec?.template;
+  return template ? { ...wanted, spec: { ...wanted.spec, template } } : wanted;
 }
 
 async function executePlacementPlan(
