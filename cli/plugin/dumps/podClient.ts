@@ -61,12 +61,14 @@ interface PrimaryClientOptions {
   readonly signal: AbortSignal;
   /** Each `send` reaches the client completely or not at all, even if kubectl is interrupted. */
   readonly sendsWhole?: boolean;
+  /** The client transfers little data, so root may reach a full server through the agent. */
+  readonly mayUseRelay?: boolean;
 }
 
 export async function createPrimaryClientStarter(
   call: Pick<CommandInvocation, "globalFlags" | "connect">,
   cluster: MySQLCluster,
-  { account, signal, sendsWhole = false }: PrimaryClientOptions,
+  { account, signal, sendsWhole = false, mayUseRelay = false }: PrimaryClientOptions,
 ): Promise<PodClientStarter> {
   if (cluster.status?.primary === undefined)
     throw new Error(
@@ -88,7 +90,8 @@ export async function createPrimaryClientStarter(
     ],
   ];
   return async (program, args) => {
-    const command = buildMysqlClientCommand(target, [MAX_PACKET_FLAG, ...args], program);
+    const dumpProgram = mayUseRelay && program === "mysql" ? undefined : program;
+    const command = buildMysqlClientCommand(target, [MAX_PACKET_FLAG, ...args], dumpProgram);
     const client = await startPodClient([...exec, ...command], signal);
     return sendsWhole ? { ...client, send: (data) => client.send(encodeAsLine(data)) } : client;
   };

@@ -2,11 +2,12 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { beforeEach, describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import type { MySQLClusterStatus } from "../../../api/kinds/mysqlcluster";
+import { POD_PATHS } from "../../../api/wire/paths";
 import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 import { CliTestHarness } from "../../../test/kit/plugin/cliHarness";
-import { MYSQL_CLIENT_SCRIPT } from "./session";
+import { buildMysqlClientCommand, MYSQL_CLIENT_SCRIPT } from "./session";
 
 const members: MySQLClusterStatus["members"] = [
   { name: "shop-0", role: "primary", ready: true },
@@ -112,4 +113,26 @@ test("the mysql client receives the password through a pipe, not in arguments or
   } finally {
     rmSync(folder, { recursive: true });
   }
+});
+
+test.each([
+  ["", POD_PATHS.mysqlSocket],
+  ["ERROR 1045 (28000): Access denied", POD_PATHS.mysqlSocket],
+  ["ERROR 1040 (HY000): Too many connections", POD_PATHS.adminSocket],
+  ["full", POD_PATHS.adminSocket],
+])("if the probe prints %j, root's input goes once to %s", (answer, socket) => {
+  const folder = mkdtempSync(join(tmpdir(), "sql-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  mkdirSync(join(folder, "root"));
+  for (const key of ["username", "password"]) writeFileSync(join(folder, "root", key), "root");
+  writeFileSync(join(folder, "sockets"), POD_PATHS.adminSocket);
+  const client = `case "$*" in *Threads_connected*) cat >/dev/null; echo '${answer}';; *) grep socket= /dev/fd/3; cat;; esac`;
+  writeFileSync(join(folder, "mysql"), `#!/bin/sh\n${client}\n`, { mode: 0o755 });
+  const target = { instance: "shop-0", role: "primary", pod: "shop-0-0", account: "root" } as const;
+  const [shell = "", ...args] = buildMysqlClientCommand(target, []).map((arg) =>
+    arg.replace(POD_PATHS.secrets, folder).replace("/proc/net/unix", join(folder, "sockets")),
+  );
+  const env = { PATH: `${folder}:${process.env["PATH"]}` };
+  const { stdout } = spawnSync(shell, args, { env, input: "DO 1", encoding: "utf8" });
+  expect(stdout).toBe(`socket=${socket}\nDO 1`);
 });

@@ -59,30 +59,42 @@ export function selectSqlSessionTarget(
  * variables. No history file is written. The official image has no locale, so the client would default to
  * latin1.
  */
-const buildClientScript = (
-  program: "mysql" | "mysqldump",
-  socket: string = POD_PATHS.mysqlSocket,
-): string => `
+const buildClientScript = (program: "mysql" | "mysqldump", mayUseRelay = false): string => `
 cd "$1" && export MYSQL_PS1="$2" MYSQL_HISTFILE=/dev/null && shift 2 || exit
 quoted() { printf '"%s"' "$(sed 's/[\\\\"]/\\\\&/g' "$1")"; }
+client() {
 exec ${program} --defaults-extra-file=/dev/fd/3 "$@" 3<<END
 [client]
 default-character-set=utf8mb4
-socket=${socket}
+socket=$socket
 user=$(quoted username)
 password=$(quoted password)
 [mysql]
 $(test ! -e database || printf 'database=%s' "$(quoted database)")
-END`;
+END
+}
+socket=${POD_PATHS.mysqlSocket}
+${mayUseRelay ? USE_RELAY_IF_FULL : ""}
+client "$@"`;
+
+/** The probe may get one of the last connections, which another client would take before the real login. */
+const FULL_SERVER_QUERY =
+  "SELECT 'full' FROM performance_schema.global_status WHERE variable_name = 'Threads_connected' AND variable_value + 4 > @@max_connections";
+
+/**
+ * The agent's socket also works when all connections are in use, but its sessions end when the agent restarts. Its
+ * file outlives the agent, so the kernel is asked whether anything listens on it.
+ */
+const USE_RELAY_IF_FULL = `grep -qsF ${POD_PATHS.adminSocket} /proc/net/unix &&
+(client --connect-timeout=5 -Ne "${FULL_SERVER_QUERY}") </dev/null 2>&1 | grep -qE '^(full|ERROR 1040)' &&
+socket=${POD_PATHS.adminSocket}`;
+
 export const MYSQL_CLIENT_SCRIPT = buildClientScript("mysql");
 
 /**
- * The agent's socket also works when all connections are in use. Its file outlives the agent, so the kernel is asked
- * whether anything listens on it. Dumps bypass the agent, whose process also sends the heartbeats.
+ * Returns the arguments that follow `kubectl exec POD --`. Imports and exports name their `dumpProgram`. They always
+ * bypass the agent, whose process also sends the heartbeats.
  */
-const ROOT_SOCKET = `$(grep -qsF ${POD_PATHS.adminSocket} /proc/net/unix && echo ${POD_PATHS.adminSocket} || echo ${POD_PATHS.mysqlSocket})`;
-
-/** Returns the arguments that follow `kubectl exec POD --`. Imports and exports name their `dumpProgram`. */
 export const buildMysqlClientCommand = (
   { instance, role, account }: SqlSessionTarget,
   args: readonly string[],
@@ -91,7 +103,7 @@ export const buildMysqlClientCommand = (
   ...[
     "sh",
     "-c",
-    buildClientScript(dumpProgram ?? "mysql", account === "root" && !dumpProgram ? ROOT_SOCKET : undefined),
+    buildClientScript(dumpProgram ?? "mysql", account === "root" && !dumpProgram),
     "sh",
     `${POD_PATHS.secrets}/${account}`,
     `${instance} (${role}) [\\d]> `,

@@ -66,7 +66,12 @@ export async function withRootSession<T>(
 ): Promise<T> {
   const { signal } = new AbortController();
   const session = new RootSession(
-    await createPrimaryClientStarter(call, cluster, { account: "root", signal, sendsWhole: true }),
+    await createPrimaryClientStarter(call, cluster, {
+      account: "root",
+      signal,
+      sendsWhole: true,
+      mayUseRelay: true,
+    }),
   );
   return work(session)
     .catch(throwPlainError)
