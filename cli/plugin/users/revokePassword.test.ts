@@ -71,6 +71,20 @@ test.each(["app", "root"])(
   },
 );
 
+test("revoke-password does not try to log in as root if the user must supply its new password", async () => {
+  const metadata = { name: "shop-root", namespace: "retail" };
+  cli.api.put({ apiVersion: "v1", kind: "Secret", metadata, data: { username: btoa("root") } });
+  cli.onSleep = () => {
+    const secret = cli.api.find<Secret>("Secret retail/shop-root")!;
+    const annotations = {
+      [ANNOTATION.compromiseHandled]: secret.metadata.annotations![ANNOTATION.compromised],
+    };
+    cli.api.put({ ...secret, metadata: { ...metadata, annotations } });
+  };
+  const { err, code } = await revoke("--account=root");
+  expect([err, code]).toEqual([expect.stringContaining("needs its new password first"), 0]);
+});
+
 test.each([
   ["revoke-password web --dry-run", "would revoke the password of website", 0],
   ["revoke-password root", "use --account=app or --account=root", 4],

@@ -25,6 +25,7 @@ interface RevocationTarget<T extends KubeObject> {
   readonly secret: string;
   /** Porpoise cannot replace the password in a Secret that the user has created. */
   readonly isSupplied: boolean;
+  readonly isRoot?: boolean;
   /** A tenant may be unable to read the cluster. */
   readonly cluster: MySQLCluster | CliError;
   readonly getHandledRequest: (object: T) => string | undefined;
@@ -71,6 +72,7 @@ export async function revokeClusterPassword(
     account: Buffer.from(secret.data?.["username"] ?? "", "base64").toString(),
     secret: name,
     isSupplied: secret.metadata.labels?.[LABEL.cluster] !== clusterName,
+    isRoot: account === "root",
     cluster,
     getHandledRequest: ({ metadata }) => metadata.annotations?.[ANNOTATION.compromiseHandled],
   });
@@ -143,9 +145,15 @@ function getRevocationProgress<T extends KubeObject>(
 
 async function listObjectsAfterRevocation(
   call: RevokeCall,
-  { account, cluster }: Pick<RevocationTarget<KubeObject>, "account" | "cluster">,
+  {
+    account,
+    cluster,
+    isRoot,
+    isSupplied,
+  }: Pick<RevocationTarget<KubeObject>, "account" | "cluster" | "isRoot" | "isSupplied">,
 ): Promise<DefinedObject[]> {
   if (cluster instanceof CliError) throw cluster;
+  if (isRoot && isSupplied) throw new CliError("that requires root, which needs its new password first");
   const { host } = call;
   const deadlineMs = host.nowMs() + SECRET_UPDATE_MS;
   return withRootSession(call, cluster, async (session) => {
