@@ -18,6 +18,7 @@ import {
 } from "../../../lib/sqlDump/charsets";
 import type { DefinedObject } from "./definedObjects";
 import type { ObjectDefinition, RoutineGrant, ShownDefinition } from "./definition";
+import { endsInOpenToken } from "./openTokens";
 import { NEUTRAL_SETTINGS } from "./rootSession";
 
 export interface DefinerChange {
@@ -118,6 +119,8 @@ function buildCreateStatements(
   const verb = object.type === "VIEW" ? "CREATE OR REPLACE" : "CREATE";
   const on = timing && ` ${timing} ON ${encodeName(change, table)} FOR EACH ROW${position}`;
   const body = definition.comment === "" ? rest : rest.replace(ROUTINE_COMMENT, "");
+  if (object.type !== "VIEW" && endsInOpenToken(body, definition))
+    throw new Error("MySQL shows only the start of its body, so re-create it from its source");
   const head = `${verb} ${algorithm}${buildDefinerClause(change)} ${kind} ${encodeName(change, name)}${on}`;
   const comment = `ALTER ${object.type} ${quoteIdentifier(name)} COMMENT ${quoteString(definition.comment)}`;
   return [

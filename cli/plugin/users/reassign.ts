@@ -44,8 +44,8 @@ export async function reassignObjects(call: ReassignCall, request: ReassignReque
     if (isInteractiveTerminal(call.host)) {
       for (const line of formatObjectTable(objects)) call.output.printNotice(line);
       call.output.printNotice(`This reassigns ${summary}, whose privileges they will have.`);
-      await confirmByTypingName(call, call.args[1] ?? from);
     }
+    await confirmByTypingName(call, call.args[1] ?? from);
     call.output.printNotice(
       `The statements for each object are kept in ${recovery.path} while it is changed.`,
     );

@@ -97,7 +97,7 @@ clusterTest(
     expect(await users("reassign", "leaver", "--to=heir", "--on=shop", "--dry-run")).toContain(
       "would reassign 4 objects",
     );
-    expect(await users("reassign", "leaver", "--to=heir", "--on=shop")).toContain(
+    expect(await users("reassign", "leaver", "--to=heir", "--on=shop", "--yes")).toContain(
       "Reassigned 4 objects of leaver to heir@%",
     );
     await expect

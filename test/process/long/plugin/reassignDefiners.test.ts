@@ -47,7 +47,7 @@ function runScript(script: Buffer, ...flags: string[]): void {
 const create = (sql: string, encoding: BufferEncoding = "utf8", ...flags: string[]): void =>
   runScript(Buffer.from(`DELIMITER @@@\n${sql}`, encoding), "--database=d", ...flags);
 
-const reassign = (...args: string[]) => cli.runCommand("users", "reassign", ...args);
+const reassign = (...args: string[]) => cli.runCommand("users", "reassign", "--yes", ...args);
 
 beforeAll(async () => {
   cluster = await startRelaxedCluster({ subnet: 148, members: 1 });
@@ -119,7 +119,7 @@ const TRIGGER = "CREATE DEFINER=old TRIGGER g BEFORE INSERT ON t FOR EACH ROW SE
 
 test("reassign changes nothing but the definer of awkward objects", async () => {
   create(`CREATE DEFINER=old PROCEDURE \`p \`\`;é\`(IN a VARCHAR(9) /* first */, OUT b INT) MODIFIES SQL DATA
-      COMMENT 'it''s \\\\ a\\nnote 🐬' BEGIN -- DEFINER=old's\r\n\tSELECT 'a\\'\r\nb\0', "🐬"; # end\n
+      COMMENT 'it''s \\\\ a\\nnote 🐬' BEGIN -- DEFINER=old's\r\n\tSELECT 'a\\'\r\nb', "🐬"; # end\n
 DELIMITER: LOOP LEAVE DELIMITER; END LOOP; END @@@
     CREATE DEFINER=old FUNCTION f(a INT) RETURNS VARCHAR(5) CHARSET utf8mb4 COLLATE utf8mb4_bin DETERMINISTIC RETURN 'x' -- last\n@@@
     CREATE DEFINER=old PROCEDURE f() SQL SECURITY INVOKER SELECT /*+ MAX_EXECUTION_TIME(9) */ 1 /*!80000 + 1 */ @@@
@@ -190,6 +190,13 @@ test.each([
   expect((await describeDatabase()).definers).toEqual(["old@%"]);
 });
 
+test("without a terminal, reassign requires --yes", async () => {
+  create(TRIGGER);
+  const result = await cli.runCommand("users", "reassign", "old", "--to=heir");
+  expect(result).toMatchObject({ err: expect.stringContaining("pass --yes"), code: 2 });
+  expect((await describeDatabase()).definers).toEqual(["old@%"]);
+});
+
 test("an object that MySQL would not accept again is left alone, and the others are reassigned", async () => {
   create(`${TRIGGER} ALTER TABLE t DROP note @@@ CREATE DEFINER=old PROCEDURE p() DO 1 @@@
     GRANT SELECT ON mysql.user TO old @@@ CREATE DEFINER=old VIEW v AS SELECT user FROM mysql.user @@@`);
@@ -199,6 +206,16 @@ test("an object that MySQL would not accept again is left alone, and the others 
   expect(err).toContain("Left view d.v unchanged: the new definer cannot read its tables");
   expect([err, code]).toEqual([expect.stringContaining("2 of 3 objects could not be reassigned"), 1]);
   expect(await describeDatabase()).toEqual({ facts, definers: ["heir@%", "old@%"] });
+});
+
+test("a routine that MySQL has cut off at a NUL byte is left alone, and its comment is not run", async () => {
+  create(`CREATE DEFINER=old PROCEDURE p() COMMENT '\`; CREATE TABLE d.ran (a INT KEY); -- ' SELECT 1 \`a\` @@@
+    CREATE DEFINER=old PROCEDURE n() COMMENT '*/; CREATE TABLE d.ran (a INT KEY); -- ' SELECT 1 /* \0 */ + 1 @@@`);
+  await expect(query("CALL d.n()")).rejects.toThrow();
+  const { err } = await reassign("old", "--to=heir");
+  expect(err).toContain("Left procedure d.n unchanged: MySQL shows only the start of its body");
+  expect(err).toContain("Reassigned procedure d.p");
+  expect(await query("SHOW TABLES FROM d LIKE 'ran'")).toEqual([]);
 });
 
 test("reassign names the session that holds a lock, and succeeds once it is released", async () => {
