@@ -304,6 +304,7 @@ spec:
                   description: Identity and progress of the most recent data directory swap.
                   properties:
                     clusterId: { type: string, maxLength: 36, description: "Cluster ID after the swap." }
+                    switchoverTime: { type: string, format: date-time, description: "Time at which a revert first requested the switchover to the restoring instance." }
                     closedTime: { type: string, format: date-time, description: "Time at which the cluster stopped accepting clients for the swap, or at which the cleanup of restored databases began." }
                     orderedTime: { type: string, format: date-time, description: "Time at which the instance was instructed to start the swap." }
                     committedTime: { type: string, format: date-time, description: "Time by which the cluster had adopted the new ID. Deleting the MySQLRestore no longer cancels the swap." }

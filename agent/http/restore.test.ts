@@ -158,7 +158,8 @@ describe("restore request", () => {
     const reason = "failed to read the current accounts: no answer";
     expect(await swap("prepared")).toEqual({ status: 409, reason });
     mkdirSync(join(volume, "restore/former"));
-    expect(await swap("former")).toEqual({ done: false });
+    expect(await swap("former")).toEqual({ done: false, locksAccounts: true });
+    expect(await swap("former")).toEqual({ done: false, locksAccounts: true });
     expect(existsSync(join(volume, "restore/accounts-outdated"))).toBe(true);
   });
 

@@ -49,13 +49,19 @@ export interface InPlaceRestoreHandler {
 }
 
 export function createInPlaceRestoreHandler(ports: InPlaceRestoreDependencies): InPlaceRestoreHandler {
+  /** The ID of the swap that locks the accounts, for repeated requests. */
+  let lockingSwapId: string | undefined;
+  const buildPendingResponse = (clusterId: string): InPlaceRestoreResponse => ({
+    done: false,
+    ...(clusterId === lockingSwapId && { locksAccounts: true }),
+  });
   const swap = async (
     request: RestoreSwapRequest,
   ): Promise<InPlaceRestoreResponse | InPlaceRestoreRejection> => {
     const { log, paths, topology, preserveAccounts = preserveLocalServerAccounts } = ports;
     const { id, clusterId } = topology.member();
     if (clusterId === request.clusterId) return { done: true }; // The earlier response was lost.
-    if (isDataSwapPending(paths, request.clusterId)) return { done: false };
+    if (isDataSwapPending(paths, request.clusterId)) return buildPendingResponse(request.clusterId);
     const blocker = findDataSwapBlocker(
       getInstanceName(id),
       topology.getSwapReadiness(),
@@ -77,6 +83,7 @@ export function createInPlaceRestoreHandler(ports: InPlaceRestoreDependencies): 
         return { status: 409, reason: `failed to read the current accounts: ${accountsError}` };
       if (accountsError !== undefined) {
         await deletePreservedAccounts(paths);
+        lockingSwapId = request.clusterId;
         log.warn(
           { error: accountsError },
           "failed to read the current accounts; the revert locks the earlier ones",
@@ -87,7 +94,7 @@ export function createInPlaceRestoreHandler(ports: InPlaceRestoreDependencies): 
     await requestDataSwap(paths, request);
     log.warn(request, "in-place restore: stopping mysqld to swap the data directory");
     topology.close();
-    return { done: false };
+    return buildPendingResponse(request.clusterId);
   };
   return {
     async handle(body) {

@@ -72,6 +72,8 @@ export interface MySQLRestoreStatusConditionsItem {
 export interface MySQLRestoreStatusSwap {
   /** Cluster ID after the swap. */
   readonly clusterId?: string;
+  /** Time at which a revert first requested the switchover to the restoring instance. */
+  readonly switchoverTime?: string;
   /** Time at which the cluster stopped accepting clients for the swap, or at which the cleanup of restored databases began. */
   readonly closedTime?: string;
   /** Time at which the instance was instructed to start the swap. */

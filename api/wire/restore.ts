@@ -51,6 +51,8 @@ export type InPlaceRestoreRequest = InferMessage<typeof IN_PLACE_RESTORE_REQUEST
 export const IN_PLACE_RESTORE_RESPONSE_SCHEMA = objectSchema({
   /** False while the agent is restarting for the swap. Its status then reports the new cluster ID. */
   done: booleanSchema,
+  /** A revert could not read the current accounts, so those that were created in SQL return locked. */
+  locksAccounts: trueOrAbsentSchema,
   /** Agents of 0.6.0 send this. It has no effect. */
   keepsAccounts: trueOrAbsentSchema,
 });

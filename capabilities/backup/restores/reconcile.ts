@@ -59,6 +59,7 @@ import {
   buildStartedRestoreStatus,
   buildSwappingRestoreStatus,
   buildSwapRequestedStatus,
+  buildSwitchoverRequestedStatus,
   buildPreparedRestoreStatus,
   buildRollbackCancelledStatus,
   buildSwapCancelledStatus,
@@ -243,7 +244,7 @@ async function executeSwapStep(
     case "wait":
       return recordRestoreWait(store, restore, step.waitsFor);
     case "transfer":
-      return requestSwitchover(work, restore, step.from);
+      return requestSwitchover(work, await write(buildSwitchoverRequestedStatus(restore, now)), step.from);
     case "close":
       return void (await write(buildSwappingRestoreStatus(restore, { clusterId: randomUUID() }, now)));
     case "rollBack":
@@ -304,7 +305,8 @@ async function requestSwap({ context, store }: RestoreContext, restore: MySQLRes
   // The request may or may not have arrived, so it is repeated until the agent responds.
   if ("unreachable" in response)
     return recordRestoreWait(store, restore, `${instance} to swap its data: ${response.unreachable}`);
-  if (!("refusal" in response)) return;
+  if (!("refusal" in response))
+    return response.locksAccounts ? warnOfLockedAccounts(store, restore) : undefined;
   // Each retry would close the cluster again, and the data cannot come back. The next reconcile revokes the ID.
   if (response.code === SWAP_DATA_MISSING) {
     const kept =
@@ -318,6 +320,17 @@ async function requestSwap({ context, store }: RestoreContext, restore: MySQLRes
   if (restore.status?.swap?.failure !== undefined)
     return recordRestoreWait(store, restore, `${instance} to swap its data back: ${response.refusal}`);
   await writeRecordStatus(store, restore, buildSwapCancelledStatus(restore, response.refusal, context.now));
+}
+
+const LOCKED_ACCOUNTS_WARNING =
+  "The revert could not carry the current accounts back, so accounts that were created in SQL are locked and have their passwords and privileges from before the restore. Review them as root, and run ALTER USER ... ACCOUNT UNLOCK for each that you need.";
+
+/** The earlier warnings concern the restored data, which the revert discards. */
+async function warnOfLockedAccounts(store: RestoreContext["store"], restore: MySQLRestore): Promise<void> {
+  if (restore.status?.warnings?.includes(LOCKED_ACCOUNTS_WARNING)) return;
+  const warnings = [LOCKED_ACCOUNTS_WARNING];
+  await writeRecordStatus(store, restore, { ...restore.status, warnings });
+  await emitRestoreWarnings(store, restore, warnings);
 }
 
 async function completeSwap({ context, store }: RestoreContext, restore: MySQLRestore): Promise<void> {
@@ -336,8 +349,11 @@ async function completeSwap({ context, store }: RestoreContext, restore: MySQLRe
   if (problem !== undefined)
     return recordRestoreWait(store, restore, `${instance} to delete the restored data: ${problem}`);
   const back = "The cluster is serving the pre-restore data again";
+  const locked = restore.status?.warnings?.includes(LOCKED_ACCOUNTS_WARNING)
+    ? ` ${LOCKED_ACCOUNTS_WARNING}`
+    : "";
   if (swap?.failure === undefined)
-    return finishRestore(store, restore, { phase: "Reverted", message: `${back}.` });
+    return finishRestore(store, restore, { phase: "Reverted", message: `${back}.${locked}` });
   return finishRestore(store, restore, {
     phase: "Failed",
     message: `${ensureFullStop(swap.failure)} ${back}.`,

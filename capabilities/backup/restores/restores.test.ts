@@ -466,6 +466,25 @@ describe("concluding an in-place restore", () => {
     expect(harness.getRestore("back").status?.phase).toBe("Swapping");
   });
 
+  test("a revert gives up its switchover after two minutes, and reports the locked accounts", async () => {
+    await prepareAndSwap();
+    harness.openMembers("shop-0");
+    harness.changeRestore("back", { conclude: "revert" });
+    await harness.reconcileTimes(2);
+    expect(harness.getRestore("back").status?.phase).toBe("AwaitingConclusion");
+    harness.nowMs += 120_000;
+    await harness.reconcileTimes(2);
+    expect(harness.getRestore("back").status?.phase).toBe("Swapping");
+    harness.closeMembers();
+    harness.agents.restoreResponse = { done: false, locksAccounts: true };
+    await harness.reconcileTimes(2);
+    expect(harness.events("RestoreWarning")).toEqual([expect.stringContaining("ACCOUNT UNLOCK")]);
+    harness.completeDataSwap("shop-1");
+    harness.agents.restoreResponse = { done: true };
+    await harness.reconcileTimes(2);
+    expect(harness.describeRestore("back")).toMatch(/^Reverted: .*are locked.*ACCOUNT UNLOCK/);
+  });
+
   test("deleting an unconcluded restore keeps the pre-restore data and reports its location", async () => {
     await prepareAndSwap();
     harness.changeRestore("back", {}, "2026-11-21T13:00:00Z");

@@ -113,6 +113,15 @@ export const buildSwapRequestedStatus = ({ status = {} }: MySQLRestore, now: Dat
   swap: { ...status.swap, orderedTime: status.swap?.orderedTime ?? formatRfc3339(now) },
 });
 
+/** Starts the time limit for the switchover of a revert. A restore waits without one, because it is not urgent. */
+export const buildSwitchoverRequestedStatus = (
+  { spec, status = {} }: MySQLRestore,
+  now: Date,
+): MySQLRestoreStatus =>
+  spec.conclude === "revert" && status.phase === "AwaitingConclusion"
+    ? { ...status, swap: { switchoverTime: formatRfc3339(now), ...status.swap } }
+    : status;
+
 /** Reports the commit, which is recorded on the cluster (commit.ts). */
 export const buildSwapCommittedStatus = ({ status = {} }: MySQLRestore, now: Date): MySQLRestoreStatus => ({
   ...status,

@@ -48,6 +48,7 @@ export type DataSwapStep =
 /** Kept short because clients are blocked meanwhile. */
 const CLOSE_TIMEOUT_MS = 30_000;
 const RETRY_DELAY_MS = 60_000;
+const REVERT_SWITCHOVER_TIMEOUT_MS = 120_000;
 /** A member or a cluster that is unresponsive for this long may be lost. */
 export const RESTORE_UNRESPONSIVE_TIMEOUT_MS = 300_000;
 /** Allows for crash recovery and an election. A longer outage is not transient. */
@@ -88,18 +89,20 @@ export function decideStepBeforeDataSwap(situation: DataSwapInput): DataSwapStep
     return wait(
       `${joinInstanceNames(silent)} to respond, because every instance must acknowledge the data swap`,
     );
-  return decideSwitchover(restore, members, instance);
+  return decideSwitchover(situation, instance);
 }
 
 function decideSwitchover(
-  restore: MySQLRestore,
-  { leader, electable }: ClusterMembers,
+  { restore, members: { leader, electable }, now }: DataSwapInput,
   instance: string,
 ): DataSwapStep {
   const canLead =
     leader !== undefined && electable.some(({ name, member }) => name === instance && member?.ready === true);
+  const isOverdue =
+    now.getTime() - Date.parse(restore.status?.swap?.switchoverTime ?? "") >= REVERT_SWITCHOVER_TIMEOUT_MS;
   // A revert takes the accounts from the last primary, but does not wait for a member that cannot become it.
-  if (selectDataToSwapIn(restore) === INACTIVE_DATA.previous && !canLead) return { action: "close" };
+  if (selectDataToSwapIn(restore) === INACTIVE_DATA.previous && (!canLead || isOverdue))
+    return { action: "close" };
   if (leader === undefined) return wait("a primary");
   return leader.name === instance ? { action: "close" } : { action: "transfer", from: leader.name };
 }
