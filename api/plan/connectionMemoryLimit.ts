@@ -8,6 +8,9 @@ const SAFETY_RATIO = 32;
 const MIN_LIMIT_BYTES = 4 * MIB;
 const DEFAULT_TMP_TABLE_BYTES = 16 * MIB;
 
+/** The options that the recommendation depends on. */
+export const MEMORY_LIMIT_INPUTS = ["innodb_buffer_pool_size", "connection_memory_limit", "tmp_table_size"];
+
 /** Returns the options to change, given the effective ones. Returns none if the limit is already that low. */
 export function recommendMemoryOptions(memoryBytes: number, options: MyCnfOptions): MyCnfOptions {
   const readSize = (name: string): number | undefined => parseMysqlSize(options[name] ?? "");

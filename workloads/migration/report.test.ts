@@ -72,6 +72,7 @@ describe("variables", () => {
 
   test.each<[Record<string, string>, object, object]>([
     [{ max_allowed_packet: "4194304" }, {}, {}],
+    [{ local_infile: "ON" }, { local_infile: "<secret>" }, {}],
     [
       { group_concat_max_len: "1048576", local_infile: "ON" },
       { group_concat_max_len: "1M", local_infile: "1" },

@@ -1,5 +1,6 @@
 /** Compares the variables that affect an application (api/mysql/behaviourVariables.ts) with the cluster's. Pure. */
 import { BEHAVIOUR_VARIABLE_DEFAULTS } from "../../api/mysql/behaviourVariables";
+import { isHiddenValue } from "../../api/mysql/hiddenValue";
 import { translateMariadbCollation } from "../../api/mysql/mariadbCollations";
 import { findMysqlOptionInfo } from "../../api/mysql/options";
 import { toSetGlobalValue } from "../../api/plan/effectiveOptions";
@@ -85,6 +86,7 @@ export function compareVariables(
   const notes: string[] = [];
   for (const name of Object.keys(BEHAVIOUR_VARIABLE_DEFAULTS)) {
     const [sourceValue, clusterValue = ""] = [source[name], cluster[name]];
+    if (isHiddenValue(clusterValue)) continue;
     if (sourceValue === undefined || normaliseValue(sourceValue) === normaliseValue(clusterValue)) continue;
     if (UPPER_LIMIT.test(name) && Number(sourceValue) < Number(normaliseValue(clusterValue))) continue;
     const remedy =

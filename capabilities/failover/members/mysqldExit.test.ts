@@ -39,6 +39,7 @@ test.each([
   ["a small buffer pool", {}, { innodb_buffer_pool_size: "128M" }, "limit: 16M, tmp_table_size: 4M}"],
   ["a huge buffer pool", {}, { innodb_buffer_pool_size: "1G" }, "limit: 4M, tmp_table_size: 1M}"],
   ["a limit that did not help", {}, { connection_memory_limit: "16M" }, "did not stop it"],
+  ["a limit from a Secret", {}, { connection_memory_limit: "<secret>" }, "). Raise spec.resources"],
   ["no suspect", { suspect: undefined }, {}, "(OOM kill). Raise spec.resources.limits.memory"],
 ])("the event for an OOM kill accounts for %s", (...[, exit, options, expected]) => {
   expect(reportExit({ ...OOM_KILL, ...exit }, {}, options).message).toContain(expected);

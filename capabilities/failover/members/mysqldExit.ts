@@ -1,6 +1,7 @@
 /** Reports unexpected exits of mysqld, from what its agent and Kubernetes know about them. */
 import type { ClusterEvent } from "../../../api/kinds/events";
-import { recommendMemoryOptions } from "../../../api/plan/connectionMemoryLimit";
+import { isHiddenValue } from "../../../api/mysql/hiddenValue";
+import { MEMORY_LIMIT_INPUTS, recommendMemoryOptions } from "../../../api/plan/connectionMemoryLimit";
 import { OUT_OF_MEMORY_EXIT } from "../../../api/wire/startFailure";
 import type { ObservedInstance } from "../../core/cluster/instance";
 import type { ClusterStatusChange } from "../../core/reconciler/reconciler";
@@ -88,6 +89,7 @@ function adviseConnectionMemoryLimit(instance: ObservedInstance | undefined): st
   const memoryBytes = instance?.pod?.memoryBytes;
   const options = instance?.target?.options;
   if (memoryBytes === undefined || options === undefined) return undefined;
+  if (MEMORY_LIMIT_INPUTS.some((name) => isHiddenValue(options[name] ?? ""))) return undefined;
   const changes = Object.entries(recommendMemoryOptions(memoryBytes, options)).map(
     ([name, value]) => `${name}: ${value}`,
   );

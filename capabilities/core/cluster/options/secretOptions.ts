@@ -4,6 +4,7 @@
  */
 import { createHmac } from "node:crypto";
 import { isDataOption } from "../../../../api/mysql/dataOptions";
+import { HIDDEN_VALUE } from "../../../../api/mysql/hiddenValue";
 import { toBareOptionName } from "../../../../api/mysql/options";
 import { isDynamicOption, type MyCnfOptions } from "../../../../api/plan/effectiveOptions";
 import { isPathOption } from "../../../../api/plan/pathOptions";
@@ -16,26 +17,23 @@ export interface SecretOptions {
   readonly digestKey: string;
 }
 
-const HIDDEN = "<secret>";
-/** Admission reads these from the status. */
-const ADMISSION_OPTIONS = ["require_secure_transport", "skip_name_resolve"];
+/** Admission reads the first two from the status, and a migration acts on the third. */
+const VISIBLE_OPTIONS = ["require_secure_transport", "skip_name_resolve", "event_scheduler"];
 
 /** False for the options that backups, Jobs, volumes or admission depend on, none of which is a credential. */
 export const canHideOption = (name: string): boolean =>
-  !isDataOption(name) && !isPathOption(name) && !ADMISSION_OPTIONS.includes(name);
+  !isDataOption(name) && !isPathOption(name) && !VISIBLE_OPTIONS.includes(name);
 
 export const isSecretOption = (name: string, secret: SecretOptions | undefined): boolean =>
   secret !== undefined && Object.hasOwn(secret.values, toBareOptionName(name));
-
-export const isHiddenValue = (value: string): boolean => value.startsWith(HIDDEN);
 
 /** An option that needs a restart gets a digest, by which the controller notices a change. */
 export function hideSecretOptions(options: MyCnfOptions, secret: SecretOptions | undefined): MyCnfOptions {
   if (secret === undefined) return options;
   const hide = (name: string, value: string): string =>
     isDynamicOption(name)
-      ? HIDDEN
-      : `${HIDDEN} ${createHmac("sha256", secret.digestKey).update(`${name}=${value}`).digest("hex").slice(0, 10)}`;
+      ? HIDDEN_VALUE
+      : `${HIDDEN_VALUE} ${createHmac("sha256", secret.digestKey).update(`${name}=${value}`).digest("hex").slice(0, 10)}`;
   return Object.fromEntries(
     Object.entries(options).map(([name, value]) => [
       name,
@@ -54,7 +52,8 @@ export function hideSecretOptionsInStatus(
 ): MemberStatus {
   if (secret === undefined) return member;
   const values = Object.values(secret.values).filter(({ length }) => length >= MIN_SEARCHED_LENGTH);
-  const hide = (text: string): string => values.reduce((rest, value) => rest.replaceAll(value, HIDDEN), text);
+  const hide = (text: string): string =>
+    values.reduce((rest, value) => rest.replaceAll(value, HIDDEN_VALUE), text);
   const { phase, cause, startupFailure, lastEnd, options } = member;
   const refused = Object.entries(options?.refused ?? {}).map(([name, reason]) => [
     name,

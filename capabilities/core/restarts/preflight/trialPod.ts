@@ -9,7 +9,7 @@ import { toCanonicalJson } from "../../../../api/kinds/sortedJson";
 import type { Pod } from "../../../../lib/kube/objects";
 import { VAULT_INJECTOR_PREFIX } from "../../cluster/pods/keyProvider";
 import { renderMyCnf } from "../../cluster/options/myCnf";
-import { isHiddenValue } from "../../cluster/options/secretOptions";
+import { isHiddenValue } from "../../../../api/mysql/hiddenValue";
 import { findPodProblem, SCHEDULER_TIMEOUT_MS } from "../../cluster/pods/podProblem";
 import { buildAnnotationVolumeItem } from "../../cluster/pods/volumes";
 import {
