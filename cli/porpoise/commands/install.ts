@@ -55,7 +55,7 @@ export const buildOperatorUpgradeCommand = (product: InstallableRelease): CliCom
     help: "Upgrade the installed operator to this release",
     flags: FLAGS,
     description: [
-      `The upgrade does not restart MySQL, and is refused while a MySQL pod from before Porpoise ${PREVIOUS_RELEASE} is running. Only the webhook port and the image that runs Porpoise are carried over, so repeat any other settings that you installed with.`,
+      `The upgrade restarts MySQL only in the cases that the changelog lists under "Before you upgrade". It is refused while a MySQL pod from before Porpoise ${PREVIOUS_RELEASE} is running. Only the webhook port and the image that runs Porpoise are carried over, so repeat any other settings that you installed with.`,
     ],
     examples: `
 # Upgrade Porpoise in the current context
