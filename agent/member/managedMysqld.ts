@@ -121,6 +121,7 @@ export abstract class ManagedMysqld implements MemberMysqld {
     this.optionManager = new DynamicOptionManager(this.server, (failure, work) =>
       this.runSerialised(failure, work),
     );
+    this.server.setOnlineOptions = () => this.optionManager.setAndWait();
     restartWhenLockedOut(this.server, () => this.openTerm() !== undefined);
     limitTemporaryFiles(this.server);
     this.memory = watchMysqldMemory(this.server);

@@ -14,6 +14,7 @@ import { AuditExcludedLogins } from "./clients/auditExclusions";
 import type { CloneProgress } from "./storage/cloneProgress";
 import { renderMyCnf, getMysqldTmpdir } from "./config/config";
 import { filterUserMyCnf } from "./config/filterUserConfig";
+import { readStartupUserConfig } from "./config/lastGoodOptions";
 import type { MemberStatus, TablespaceEncryption } from "../../api/wire/memberStatus";
 import { WithdrawalGuard } from "./withdrawal/guard";
 import { SwitchoverLoginHold } from "./clients/heldLogins";
@@ -142,8 +143,12 @@ export class MysqldServer {
   userCommitLimitBytes: number | undefined;
   /** The options that the intent sets, which the mounted my.cnf may not show yet. */
   onlineOptionNames: readonly string[] = [];
+  /** Sets those options. Never rejects. */
+  setOnlineOptions: () => Promise<void> = () => Promise.resolve();
   /** The port on which other members connect (replicationPort.ts). Undefined until it has been queried. */
   membersPort: number | undefined;
+  /** The source that this member replicates from on the administrative port, because it was full. */
+  fullSource: string | undefined;
   /** Digests of the certificates that mysqld has loaded (certificate.ts). */
   certificates: Readonly<Partial<Record<"mysqld" | "entrance", string>>> = {};
   /** When the server certificate expires, in Unix milliseconds. Undefined until one has been loaded. */
@@ -401,7 +406,9 @@ export class MysqldServer {
   /** Never rejects, because grant tables that a dump has replaced must not prevent a member from starting. */
   async readMembersPort(purpose: string, limitMs?: number): Promise<void> {
     const account = getReplicationAccount(await this.options.secrets());
-    const read = queryReplicationPort(this.session(purpose), account, limitMs);
+    const read = readStartupUserConfig(this.configFile).then((config = "") =>
+      queryReplicationPort(this.session(purpose), account, config, limitMs),
+    );
     this.membersPort = await read.catch(() => this.membersPort);
   }
 

@@ -249,6 +249,8 @@ export interface BackupJobConfig extends CommonJobConfig {
     readonly instance: string;
     readonly host: string;
     readonly port: number;
+    /** Preferred if it accepts a login, because it has no connection limit. */
+    readonly adminPort?: number;
     /** The source's role, which determines the clone's bandwidth limit (api/mysql/clone.ts). */
     readonly serves: "replica" | "primary";
     /** Where the source and then the primary report their load. Without these, the limit is not raised. */

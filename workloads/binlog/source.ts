@@ -12,7 +12,8 @@ import { join } from "node:path";
 import type { Duplex } from "node:stream";
 import pTimeout from "p-timeout";
 import { createConnection, type RowDataPacket } from "mysql2/promise";
-import { ER_CON_COUNT_ERROR, MYSQL_ADMIN_PORT } from "../../api/wire/agent";
+import { connectWithAdminFallback } from "../../api/mysql/fullServer";
+import { MYSQL_ADMIN_PORT } from "../../api/wire/agent";
 import type { ArchiverConfig } from "../../api/wire/archive";
 import { getErrorMessage } from "../../utils/errorMessage";
 import { parseGtidSet, type GtidSet } from "../../api/mysql/gtid";
@@ -155,13 +156,13 @@ export function getWrappedMysqlErrno(error: unknown): number | undefined {
  * reached on its administrative interface, which its Service does not expose.
  */
 export async function connectToBinlogSource(endpoint: BinlogSourceEndpoint): Promise<BinlogSourceConnection> {
-  if (endpoint.source.isEveryone !== true)
-    return connectTo(endpoint, endpoint.source.host).catch((error: unknown) => {
-      const host = endpoint.members?.[0]?.host;
-      if (host === undefined || getWrappedMysqlErrno(error) !== ER_CON_COUNT_ERROR) throw error;
-      const source = { host, port: MYSQL_ADMIN_PORT, isEveryone: true } as const;
-      return connectToBinlogSource({ ...endpoint, source }).catch(() => Promise.reject(error));
-    });
+  if (endpoint.source.isEveryone !== true) {
+    const connect = (): Promise<BinlogSourceConnection> => connectTo(endpoint, endpoint.source.host);
+    const host = endpoint.members?.[0]?.host;
+    if (host === undefined) return connect();
+    const source = { host, port: MYSQL_ADMIN_PORT, isEveryone: true } as const;
+    return connectWithAdminFallback(connect, () => connectToBinlogSource({ ...endpoint, source }));
+  }
   const errors: string[] = [];
   for (const { address } of await lookup(endpoint.source.host, { all: true })) {
     try {

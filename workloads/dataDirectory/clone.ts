@@ -50,10 +50,11 @@ export interface RemoteCloneRequest {
  * stalls
  */
 export async function cloneIntoDirectory(target: string, input: RemoteCloneRequest): Promise<void> {
-  const { mysqld, config, donor, progress } = input;
+  const { mysqld, donor, progress } = input;
+  const config = { ...input.config, source: { ...input.config.source, port: donor.port } };
   const cloneWith = (writeOptions: JobMysqldOptions): Promise<void> =>
     retryInterruptedClone({ donor, progress, signal: mysqld.signal }, (interrupted) =>
-      cloneOnce(target, input, writeOptions, interrupted),
+      cloneOnce(target, { ...input, config }, writeOptions, interrupted),
     );
   try {
     await cloneWith(DIRECT_IO_OPTIONS).catch((error: unknown) => {

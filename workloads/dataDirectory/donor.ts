@@ -25,6 +25,8 @@ const PING_TIMEOUT_MS = 15_000;
 const MATCHING_OPTIONS = ["character_set_server", "collation_server", "character_set_filesystem"] as const;
 
 export interface CloneDonor {
+  /** The port that accepted the login. */
+  readonly port: number;
   readonly version: string;
   readonly options: JobMysqldOptions;
   readonly dataOptions: DataOptions;
@@ -43,7 +45,8 @@ export async function connectToCloneDonor(
   { source, tls }: Pick<BackupJobConfig, "source" | "tls">,
   account: ReplicationCredentials,
 ): Promise<CloneDonor> {
-  const { host, port, instance } = source;
+  const { host, instance } = source;
+  let port = source.adminPort ?? source.port;
   const ca = await readFile(join(tls, "ca.crt"));
   const connect = (): Promise<Connection> =>
     createConnection({
@@ -55,12 +58,18 @@ export async function connectToCloneDonor(
       connectTimeout: CONNECT_TIMEOUT_MS,
     });
   try {
-    const connection = await connect();
+    // A user's network policy may block the administrative port.
+    const connection = await connect().catch((error: unknown) => {
+      if (port === source.port) throw error;
+      port = source.port;
+      return connect();
+    });
     const watched = watchLiveness(connection);
     try {
       return {
         ...(await Promise.race([readDonorSettings(connection), watched.whenUnavailable])),
         ...watched,
+        port,
         connect,
       };
     } catch (error) {

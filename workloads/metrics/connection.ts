@@ -2,7 +2,8 @@
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { createConnection, type Connection } from "mysql2/promise";
-import { ER_CON_COUNT_ERROR, MYSQL_ADMIN_PORT } from "../../api/wire/agent";
+import { connectWithAdminFallback } from "../../api/mysql/fullServer";
+import { MYSQL_ADMIN_PORT } from "../../api/wire/agent";
 import type { ExporterConfig, MonitoredMember } from "../../api/wire/metrics";
 import { readMountedLogin } from "./login";
 
@@ -17,10 +18,10 @@ async function connect(
   const { username: user, password } = await readMountedLogin(account);
   const ssl = { ca: await readFile(authority, "utf8") };
   const options = { host, user, password, ssl, connectTimeout: CONNECT_TIMEOUT_MS };
-  const connection = await createConnection({ ...options, port }).catch((error: unknown) => {
-    if ((error as { errno?: unknown }).errno !== ER_CON_COUNT_ERROR) throw error;
-    return createConnection({ ...options, port: MYSQL_ADMIN_PORT }).catch(() => Promise.reject(error));
-  });
+  const connection = await connectWithAdminFallback(
+    () => createConnection({ ...options, port }),
+    () => createConnection({ ...options, port: MYSQL_ADMIN_PORT }),
+  );
   // A connection error also rejects the pending query, which reports it.
   connection.on("error", () => undefined);
   return connection;

@@ -80,6 +80,12 @@ export class DynamicOptionManager {
     });
   }
 
+  /** Like `set`, but resolves when the run has ended. Never rejects. */
+  setAndWait(): Promise<void> {
+    this.set();
+    return this.pendingRun;
+  }
+
   /** Flushes dirty pages as fast as the disk allows, or returns to the user's settings. */
   setFlushing(flushing: boolean): void {
     if (flushing === this.isFlushing) return;

@@ -9,7 +9,7 @@ import { createConnection, type Connection, type ConnectionOptions } from "mysql
 import { withTimeout } from "../../runtime/timeout";
 import { EXPRESSION_SQL_MODES } from "../../../api/mysql/dataOptions";
 import { quoteString } from "../../../api/mysql/quote";
-import { ER_CON_COUNT_ERROR } from "../../../api/wire/agent";
+import { isServerFullError } from "../../../api/mysql/fullServer";
 import { getAdminSocketPath } from "./adminSocket";
 
 /** Applies once to connecting and once to the first statement. */
@@ -75,7 +75,7 @@ export async function connectToMysqld(
 ): Promise<Connection> {
   const connection = await logIn(options).catch((error: unknown) => {
     const { socketPath } = options;
-    if (socketPath === undefined || (error as { errno?: unknown }).errno !== ER_CON_COUNT_ERROR) throw error;
+    if (socketPath === undefined || !isServerFullError(error)) throw error;
     return logIn({ ...options, socketPath: getAdminSocketPath(socketPath) });
   });
   connection.on("error", () => undefined); // A connection error also rejects the query below.

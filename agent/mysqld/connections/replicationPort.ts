@@ -1,6 +1,6 @@
 /**
- * Members replicate and clone through MySQL's administrative interface. It has no connection limit (ADR 147), and
- * it presents the cluster's own certificate even if port 3306 presents one from a shared CA (ADR 17).
+ * MySQL's administrative interface presents the cluster's own certificate even if port 3306 presents one from a
+ * shared CA (ADR 17). It also has no connection limit, so every mysqld enables it (ADR 147).
  */
 import { quoteAccount, quoteString } from "../../../api/mysql/quote";
 import type { MysqlCredentials, ManagedMysqldOptions } from "../options";
@@ -49,16 +49,22 @@ const buildPortQuery = (username: string): string =>
   `SELECT @@global.port port, @@global.admin_address address, @@global.admin_port entrance, EXISTS(SELECT 1 FROM mysql.global_grants WHERE user = ${quoteString(username)} AND host = '%' AND priv = '${REPLICATION_PORT_PRIVILEGE}') admitted`;
 
 /**
- * Returns the port on which other members can connect. That is the client port until the privilege for the
- * dedicated port has been replicated from the primary.
+ * Returns the port on which other members connect. That is the client port unless the cluster needs the dedicated
+ * one, which a user's network policy may block, and until the privilege for it has been replicated from the primary.
  */
 export async function queryReplicationPort(
   session: MysqlSession,
   { username }: MysqlCredentials,
+  startupUserConfig: string,
   limitMs?: number,
 ): Promise<number> {
-  return selectReplicationPort(await session.row(buildPortQuery(username), limitMs));
+  return selectReplicationPort(await session.row(buildPortQuery(username), limitMs), startupUserConfig);
 }
 
-export const selectReplicationPort = ({ port, address, entrance, admitted }: SqlRow): number =>
-  Number(address !== null && Number(admitted) === 1 ? entrance : port);
+export const selectReplicationPort = (
+  { port, address, entrance, admitted }: SqlRow,
+  startupUserConfig: string,
+): number => {
+  const isRequired = getMyCnfOption(startupUserConfig, PORT_OPTION) !== undefined;
+  return Number(isRequired && address !== null && Number(admitted) === 1 ? entrance : port);
+};

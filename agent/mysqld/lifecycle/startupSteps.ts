@@ -48,6 +48,7 @@ const COMMON_STEPS: readonly StartupStep[] = [
   { activity: "setting the options of this MySQL series", run: applyMysqlSeriesOptions },
   { activity: "reading the withdrawn accounts", run: (server) => server.withdrawals.onMysqldStarted() },
   { activity: "opening the agent's sessions", run: openSessions },
+  { activity: "setting the options that my.cnf lacks", run: setMissingOptions },
 ];
 
 /** Exists from before mysqld is launched until the last step has succeeded, and survives the agent. */
@@ -158,6 +159,18 @@ async function openSessions(server: MysqldServer): Promise<void> {
   await server.readMembersPort("control");
   await server.openSessions(["control", "fence", "nudge0"]);
   server.keepSessions("replica");
+}
+
+/**
+ * A pod that still mounts the ConfigMap finds none of a Secret's dynamic options in it. They must be set before
+ * the first client connects, because a session keeps the values that it started with.
+ */
+export async function setMissingOptions(
+  server: Pick<MysqldServer, "onlineOptionNames" | "setOnlineOptions">,
+  userConfig: string,
+): Promise<void> {
+  if (server.onlineOptionNames.some((name) => getMyCnfOption(userConfig, name) === undefined))
+    await server.setOnlineOptions();
 }
 
 async function recordCompletion(server: MysqldServer, userConfig: string): Promise<void> {

@@ -3,6 +3,7 @@
  * on it.
  */
 import { countGtids, parseGtidSet } from "../../../api/mysql/gtid";
+import { ER_CON_COUNT_ERROR } from "../../../api/wire/agent";
 import { pollOnSharedTimer } from "../../runtime/pollTimer";
 import { containsGtidText } from "../core/logComparison";
 import type { RaftEvent, RaftTerm } from "../core/types";
@@ -17,6 +18,7 @@ import {
 import { LagCauseDetector } from "../../member/lagCause";
 import { LOGINS_HELD_SQL_CONDITION } from "../../mysqld/clients/heldLogins";
 import type { MysqldSnapshot } from "../../mysqld/snapshot";
+import { resolveSourceAddress } from "./peerMysqld";
 import { planBinlogRotation, MIN_TRANSACTIONS_FOR_ROTATION, type BinlogRotationState } from "./rotation";
 import {
   stripGtidWhitespace,
@@ -146,7 +148,13 @@ export class ReplicationObserver {
 
   private async isReceiverLost(status: SqlRow | undefined): Promise<boolean> {
     if (status?.["Replica_IO_Running"] === "No" || this.hasSourcePortChanged(status)) return true;
-    return this.isLockedOut(status);
+    return this.mayNeedOtherPort(status) || this.isLockedOut(status);
+  }
+
+  /** MySQL would keep retrying a client port that is full, or an administrative port that has since been blocked. */
+  private mayNeedOtherPort(status: SqlRow | undefined): boolean {
+    const errno = Number(status?.["Last_IO_Errno"] ?? 0);
+    return this.server.fullSource === undefined ? errno === ER_CON_COUNT_ERROR : errno !== 0;
   }
 
   /**
@@ -154,9 +162,9 @@ export class ReplicationObserver {
    * from another CA.
    */
   private hasSourcePortChanged(status: SqlRow | undefined): boolean {
-    const { source, options } = this.server;
+    const { source } = this.server;
     if (source === undefined || status === undefined) return false;
-    return Number(status["Source_Port"]) !== options.resolveAddress(source).port;
+    return Number(status["Source_Port"]) !== resolveSourceAddress(this.server, source).port;
   }
 
   /** MySQL retries indefinitely, even with a password that has been rotated twice since. */

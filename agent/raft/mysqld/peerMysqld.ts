@@ -1,4 +1,5 @@
 /** Queries another member's mysqld. */
+import { connectWithAdminFallback } from "../../../api/mysql/fullServer";
 import type { GtidText } from "../../../api/mysql/gtid";
 import type { MemberId } from "../core/types";
 import {
@@ -6,6 +7,7 @@ import {
   type ReplicationLogin,
 } from "../../mysqld/connections/replicationLogin";
 import type { ManagedMysqldOptions } from "../../mysqld/options";
+import type { MysqldServer } from "../../mysqld/server";
 import type { SqlRow } from "../../mysqld/connections/session";
 import { getReplicationAccount } from "../../mysqld/sql";
 import { withTimeout } from "../../runtime/timeout";
@@ -87,5 +89,39 @@ export async function connectToPeer(
   member: MemberId,
 ): Promise<ReplicationLogin> {
   const account = getReplicationAccount(await options.secrets());
-  return connectAsReplicationAccount(options, options.resolveAddress(member), account);
+  return connectWithAdminFallback(
+    () => connectAsReplicationAccount(options, options.resolveAddress(member), account),
+    () => connectToAdminPort(options, member),
+  );
+}
+
+async function connectToAdminPort(
+  options: ManagedMysqldOptions,
+  member: MemberId,
+): Promise<ReplicationLogin> {
+  const { host, port } = options.resolveAddress(member);
+  const account = getReplicationAccount(await options.secrets());
+  return connectAsReplicationAccount(options, { host, port: options.adminPort ?? port }, account);
+}
+
+/** Returns the port if a login on it succeeds. A handshake would prove nothing in a service mesh. Never rejects. */
+export const probeAdminPort = (
+  options: ManagedMysqldOptions,
+  member: MemberId,
+): Promise<number | undefined> =>
+  connectToAdminPort(options, member).then(
+    ({ connection }) => {
+      connection.destroy();
+      return options.adminPort;
+    },
+    () => undefined,
+  );
+
+/** Returns the address for the replication receiver. */
+export function resolveSourceAddress(
+  { options, fullSource }: Pick<MysqldServer, "options" | "fullSource">,
+  source: MemberId,
+): ReturnType<ManagedMysqldOptions["resolveAddress"]> {
+  const { host, port } = options.resolveAddress(source);
+  return { host, port: fullSource === source ? (options.adminPort ?? port) : port };
 }

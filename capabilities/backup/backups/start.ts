@@ -1,4 +1,5 @@
 /** Starts a backup: resolves its store and source, records its location, and creates the Job. */
+import { MYSQL_ADMIN_PORT } from "../../../api/wire/agent";
 import { buildBackupPath, type DumpJobConfig } from "../../../api/wire/backups";
 import { getBackupFolder, getPathFolder } from "../../../api/kinds/backupFolder";
 import { ANNOTATION, buildClusterLabels } from "../../../api/kinds/labels";
@@ -364,6 +365,7 @@ function buildJobInput(
       instance,
       host: buildInstanceHostname(clusterName, instance, namespace),
       port,
+      adminPort: MYSQL_ADMIN_PORT,
       serves: role,
       statusUrls: buildDonorStatusUrls(cluster, instance),
     },

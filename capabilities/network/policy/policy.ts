@@ -136,7 +136,7 @@ export function buildInstanceNetworkPolicy(
         open(MYSQL_PORT, clients && [members, helpers, ...clients]),
         open(AGENT_PORT, [members, controllerPeer]),
         open(AGENT_HEALTH_PORT, monitoring && [members, controllerPeer, ...monitoring]),
-        // Members connect to each other on this port when the MySQL port serves an external certificate.
+        // Required in a group or with an external certificate. Otherwise it only gives access to a full server.
         open(MYSQL_ADMIN_PORT, [members, helpers, ...buildReplicaClusterPeers(allowedNamespaces)]),
       ]),
     },

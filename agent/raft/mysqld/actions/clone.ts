@@ -32,7 +32,7 @@ import { readCloneSample, updateCloneProgress } from "../../../mysqld/storage/cl
 import { sleep } from "../../../runtime/sleep";
 import { CloneLimiter } from "../cloneLimits";
 import { interruptBackupClone, waitForBusyDonor } from "../interruptBackup";
-import { queryPeerGtids } from "../peerMysqld";
+import { probeAdminPort, queryPeerGtids } from "../peerMysqld";
 import type { MysqldServer } from "../../../mysqld/server";
 import { getMysqlErrorNumber, type MysqlSession } from "../../../mysqld/connections/session";
 import { findErrantGtids, computeReceivedGtids, selectFirstOfEachSource } from "../gtidSets";
@@ -265,7 +265,9 @@ async function runClone(
   const session = server.session("clone");
   const known = options.resolveAddress(donor);
   // CLONE does not support IPv6 addresses (MySQL Reference Manual, 7.6.7.3).
-  const { host, port } = isIP(known.host) === 6 ? options.resolveHostname(donor) : known;
+  const { host } = isIP(known.host) === 6 ? options.resolveHostname(donor) : known;
+  // A clone opens several connections, for which a nearly full donor has no room on the client port.
+  const port = (await probeAdminPort(options, donor)) ?? known.port;
   const { username } = getReplicationAccount(await options.secrets());
   const limiter = new CloneLimiter(server, donor, initialRate);
   await limiter.applyLimits();

@@ -5,6 +5,7 @@
  * Changing the source). It therefore runs either with the applier running or with nothing left to apply.
  */
 import { isIP } from "node:net";
+import { ER_CON_COUNT_ERROR } from "../../../../api/wire/agent";
 import { countGtids, parseGtidSet, type GtidText } from "../../../../api/mysql/gtid";
 import { computeBackoffMs } from "../../../../utils/backoff";
 import { sleep } from "../../../runtime/sleep";
@@ -15,7 +16,7 @@ import { REMOVE_COMMIT_SIZE_LIMIT_SQL } from "../commitLimit";
 import { setReplicationDelay } from "../delay";
 import { listPasswords } from "../../../mysqld/credentials/passwordHistory";
 import type { MysqlCredentials } from "../../../mysqld/options";
-import { queryPeerGtids } from "../peerMysqld";
+import { probeAdminPort, resolveSourceAddress, queryPeerGtids } from "../peerMysqld";
 import {
   hasSourcePurgedBinlogs,
   findDefaultChannel,
@@ -140,6 +141,7 @@ async function startReplication(
 ): Promise<boolean> {
   const { server, session } = context;
   const source = action.repointTarget ?? action.leader;
+  if (server.fullSource !== source) server.fullSource = undefined;
   const relaxed = server.options.durability === "process";
   if (relaxed) await recordRelaxedDurability(context);
   const start = createReceiverStarter(server, getReplicationAccount(await server.options.secrets()));
@@ -157,7 +159,7 @@ async function startReplication(
   else await (mayFail ? runWhileApplierWaits(context, statements) : context.batch(statements));
   server.source = source;
   server.remoteCatchUpSince = undefined;
-  const running = await waitForReceiver(context, start);
+  const running = await waitForReceiver(context, source, start);
   if (running === undefined) return false;
   await setReplicationDelay(session, server.delayMs, running);
   context.throwIfSuperseded();
@@ -304,7 +306,7 @@ interface ReplicationChannel {
 
 /** @throws Error if changing the source would discard received transactions */
 function buildRepointStatements(
-  { options, delayMs }: MysqldServer,
+  { options, delayMs, fullSource }: MysqldServer,
   leader: string,
   { status, hasBacklog }: ReplicationChannel,
 ): string[] {
@@ -316,7 +318,7 @@ function buildRepointStatements(
   // A new channel starts with its delay. On a channel with unapplied transactions, the delay is set once the
   // receiver is running.
   const source = {
-    ...options.resolveAddress(leader),
+    ...resolveSourceAddress({ options, fullSource }, leader),
     tls,
     bind,
     autoPosition,
@@ -344,13 +346,16 @@ async function recordRelaxedDurability({ server, throwIfSuperseded }: MysqldActi
 /**
  * Returns the channel's status once the receiver is connected, or undefined if the source has purged binary
  * logs that it needs.
- * @throws Error after `receiverTimeoutMs`, having stopped the receiver
+ * @throws Error after `receiverTimeoutMs`, or if the next attempt must use another port, having stopped the receiver
  */
 async function waitForReceiver(
   context: MysqldActionContext,
+  source: string,
   start: () => string,
 ): Promise<SqlRow | undefined> {
-  const until = performance.now() + context.server.limits.receiverTimeoutMs;
+  const { server } = context;
+  const until = performance.now() + server.limits.receiverTimeoutMs;
+  const isAdminPortDue = createFullSourceCheck(server, source);
   let retry = { count: 0, at: 0 };
   for (;;) {
     const status = await readReplicaStatus(context.session);
@@ -360,7 +365,9 @@ async function waitForReceiver(
     if (isChannelRunning(status) || (status?.["Replica_IO_Running"] === "Yes" && hasApplierFailed(status)))
       return status;
     if (hasSourcePurgedBinlogs(status)) return undefined;
-    if (now > until) {
+    const changesPort = isAdminPortDue(status);
+    if (now > until || changesPort) {
+      server.fullSource = changesPort ? source : undefined;
       await context.query("STOP REPLICA IO_THREAD");
       throw new Error(`the replication receiver failed to connect: ${describeChannelError(status)}`);
     }
@@ -371,6 +378,23 @@ async function waitForReceiver(
     }
     await sleep(POLL_MS);
   }
+}
+
+/**
+ * The check becomes true once the source has been full and has accepted a login on its administrative port. The
+ * receiver keeps trying the client port meanwhile, because the other may be blocked.
+ */
+function createFullSourceCheck(
+  server: MysqldServer,
+  source: string,
+): (status: SqlRow | undefined) => boolean {
+  let probe: Promise<unknown> | undefined;
+  let adminPort: number | undefined;
+  return (status) => {
+    if (Number(status?.["Last_IO_Errno"]) === ER_CON_COUNT_ERROR)
+      probe ??= probeAdminPort(server.options, source).then((port) => (adminPort = port));
+    return adminPort !== undefined;
+  };
 }
 
 function describeChannelError(status: SqlRow | undefined): string {

@@ -32,7 +32,7 @@ spec:
         porpoise.dev/cluster: shop
       annotations:
         example.com/scrape: 'no'
-        porpoise.dev/job: '{"store":{"kind":"directory","path":"/store"},"key":"/etc/porpoise/key/key","bytesPerSecond":52428800,"cluster":"shop","namespace":"retail","clusterId":"5e0c0000-0000-4000-8000-000000000001","backup":"weekly","path":"5e0c0000-0000-4000-8000-000000000001/base/20261121T120005Z-00000002","source":{"instance":"shop-1","host":"shop-1-0.shop-instances.retail.svc","port":3306,"serves":"replica","statusUrls":["http://shop-1-0.shop-instances.retail.svc:8080/status","http://shop-0-0.shop-instances.retail.svc:8080/status"]},"account":"/etc/porpoise/account","tls":"/etc/porpoise/agent-tls","scratch":"/scratch","compression":"none"}'
+        porpoise.dev/job: '{"store":{"kind":"directory","path":"/store"},"key":"/etc/porpoise/key/key","bytesPerSecond":52428800,"cluster":"shop","namespace":"retail","clusterId":"5e0c0000-0000-4000-8000-000000000001","backup":"weekly","path":"5e0c0000-0000-4000-8000-000000000001/base/20261121T120005Z-00000002","source":{"instance":"shop-1","host":"shop-1-0.shop-instances.retail.svc","port":3306,"adminPort":33062,"serves":"replica","statusUrls":["http://shop-1-0.shop-instances.retail.svc:8080/status","http://shop-0-0.shop-instances.retail.svc:8080/status"]},"account":"/etc/porpoise/account","tls":"/etc/porpoise/agent-tls","scratch":"/scratch","compression":"none"}'
         cluster-autoscaler.kubernetes.io/safe-to-evict: 'false'
         karpenter.sh/do-not-disrupt: 'true'
     spec:

@@ -30,7 +30,7 @@ spec:
         app.kubernetes.io/managed-by: porpoise
         porpoise.dev/cluster: shop
       annotations:
-        porpoise.dev/job: '{"store":{"kind":"s3","bucket":"shop-mysql","prefix":"prod","credentials":"/etc/porpoise/store","region":"eu-west-1"},"cluster":"shop","namespace":"retail","clusterId":"5e0c0000-0000-4000-8000-000000000001","backup":"nightly","path":"5e0c0000-0000-4000-8000-000000000001/base/20261121T120004Z-00000001","source":{"instance":"shop-1","host":"shop-1-0.shop-instances.retail.svc","port":3306,"serves":"replica","statusUrls":["http://shop-1-0.shop-instances.retail.svc:8080/status","http://shop-0-0.shop-instances.retail.svc:8080/status"]},"account":"/etc/porpoise/account","tls":"/etc/porpoise/agent-tls","scratch":"/scratch"}'
+        porpoise.dev/job: '{"store":{"kind":"s3","bucket":"shop-mysql","prefix":"prod","credentials":"/etc/porpoise/store","region":"eu-west-1"},"cluster":"shop","namespace":"retail","clusterId":"5e0c0000-0000-4000-8000-000000000001","backup":"nightly","path":"5e0c0000-0000-4000-8000-000000000001/base/20261121T120004Z-00000001","source":{"instance":"shop-1","host":"shop-1-0.shop-instances.retail.svc","port":3306,"adminPort":33062,"serves":"replica","statusUrls":["http://shop-1-0.shop-instances.retail.svc:8080/status","http://shop-0-0.shop-instances.retail.svc:8080/status"]},"account":"/etc/porpoise/account","tls":"/etc/porpoise/agent-tls","scratch":"/scratch"}'
         cluster-autoscaler.kubernetes.io/safe-to-evict: 'false'
         karpenter.sh/do-not-disrupt: 'true'
     spec:

@@ -2,6 +2,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { MYSQL_ADMIN_PORT } from "../../../../api/wire/agent";
 import { connectToBinlogSource } from "../../../../workloads/binlog/source";
 import {
   getDirectoryStore,
@@ -59,7 +60,7 @@ test("a full primary serves a clone, a backup and the archiver, and accepts a hi
     store: getDirectoryStore(cluster),
     uid: "11111111",
   });
-  const source = { ...request.source, port: (await primary.status()).ports?.members };
+  const source = { ...request.source, adminPort: MYSQL_ADMIN_PORT };
   const job = startBackupJobProcess(cluster.directory, "backup", { ...request, source });
   expect(await job.exit).toMatchObject({ code: 0 });
 
@@ -69,6 +70,19 @@ test("a full primary serves a clone, a backup and the archiver, and accepts a hi
 
   await cluster.putIntent({ onlineConfig: { max_connections: "200" } });
   await expect.poll(() => runPluginSqlAsRoot(primary, "SELECT @@max_connections"), POLL).toBe("232");
+}, 300_000);
+
+test("replicas and backups do not depend on the administrative port", async () => {
+  const cluster = await startCluster({});
+  const primary = await cluster.waitForPrimary();
+  const request = prepareBackupJobConfig(cluster, primary, {
+    store: getDirectoryStore(cluster),
+    uid: "22222222",
+  });
+  expect((await findReplica(cluster, primary).status()).ports?.source).toBe(request.source.port);
+  const source = { ...request.source, adminPort: MYSQL_ADMIN_PORT + 1 };
+  const job = startBackupJobProcess(cluster.directory, "backup", { ...request, source });
+  expect(await job.exit).toMatchObject({ code: 0 });
 }, 300_000);
 
 test("a restarted agent logs in without the extra connection, and root cannot pass a fence", async () => {
