@@ -42,6 +42,12 @@ export const ACCOUNT_REJECTION_ROWS: readonly AdmissionDocRow[] = [
       "spec.grants[0].privileges: is not allowed, because it can bypass the fencing that prevents split brain; got SUPER. Use preset: admin.",
   },
   {
+    description: "a global or unknown privilege on a database or table",
+    create: resourceFixture("MySQLUser", { grants: [{ scope: "shop.*", privileges: ["ROLE_ADMIN"] }] }),
+    expectedMessage:
+      'spec.grants[0].privileges: must be a privilege on a database or table; got ROLE_ADMIN on shop.*. It applies to the whole server, so remove it or grant it on "*.*".',
+  },
+  {
     description: "a preset together with privileges",
     create: resourceFixture("MySQLUser", {
       grants: [{ scope: "shop.*", preset: "owner", privileges: ["SELECT"] }],

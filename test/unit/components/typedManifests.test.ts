@@ -163,11 +163,11 @@ describe("users", () => {
     `grants: [{ scope: "${scope}", privileges: ["${privilege}"] }]`;
 
   test.each([
-    [grant("PROCESS", "shop.*"), /^error: .*whole server/],
-    [grant("READ", "shop.*"), /^error: .*SHOW PRIVILEGES/],
+    [grant("PROCESS", "shop.*"), /^spec.* must be a privilege .*whole server/],
+    [grant("READ", "shop.*"), /^spec.* must be a privilege .*SHOW PRIVILEGES/],
     [grant("execute", "shop.orders"), /^advice: .*Grant it on shop\.\*/],
-    [grant("BACKUP_ADMIN", "shop.*"), /^error: .*whole server/],
-    [grant("CREATE TEMPORARY TABLE", "shop.*"), /^error: .*Use CREATE TEMPORARY TABLES/],
+    [grant("BACKUP_ADMIN", "shop.*"), /^spec.* must be a privilege .*whole server/],
+    [grant("CREATE TEMPORARY TABLE", "shop.*"), /^spec.* must be a privilege .*Use CREATE TEMPORARY TABLES/],
     [grant("SELECT", "shop.log_%"), /^advice: .*literally/],
     [grant("SELECT", "'shop'.*"), /^advice: .*part of the name/],
     [grant("SELECT", "information_schema.*"), /^advice: .*no effect/],
