@@ -36,6 +36,12 @@ const DENIED: Case[] = [
   { name: "root", spec: {}, expected: reservedName("name", "root") },
   { spec: { roles: ["reader", "root"] }, expected: reservedName("roles[1]", "root") },
   { spec: grant("shop.*", "SUPER"), expected: unsafePrivilege("SUPER") },
+  { spec: grant("*.*", "SYSTEM_VARIABLES__ADMIN"), expected: unsafePrivilege("SYSTEM_VARIABLES__ADMIN") },
+  {
+    spec: grant("shop.*", "ROLE_ADMIN"),
+    expected:
+      'spec.grants[0].privileges: must be a privilege on a database or table; got ROLE_ADMIN on shop.*. It applies to the whole server, so remove it or grant it on "*.*".',
+  },
   {
     spec: {
       grants: [

@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { createConnection } from "mysql2/promise";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { applyClusterDefaults, type MySQLClusterSpec } from "../../../../api/kinds/mysqlcluster";
+import { findPrivilegeViolation, isUnsafePrivilege } from "../../../../api/mysql/grantRules";
 import { removeOptionModifier } from "../../../../api/mysql/optionSpellings";
 import { findMysqlOptionInfo, listMysqlOptionNames } from "../../../../api/mysql/options";
 import { STATIC_PRIVILEGES } from "../../../../api/mysql/privilegeNames";
@@ -134,7 +135,7 @@ test.each([
   await server.sql(`SET GLOBAL ${name} = DEFAULT`);
 });
 
-test("a privilege gets advice at exactly the scopes at which the server rejects it", async () => {
+test("a privilege gets advice or a rejection at exactly the scopes at which the server rejects it", async () => {
   await server.sql("CREATE DATABASE shop");
   await server.sql("CREATE TABLE shop.orders (id INT PRIMARY KEY)");
   await server.sql("CREATE USER grantee");
@@ -151,7 +152,10 @@ test("a privilege gets advice at exactly the scopes at which the server rejects 
     ])) {
       const advice = warnIneffectiveGrants({ grants: [{ scope, privileges: [name] }] }, version);
       const isGranted = await succeeds(`GRANT ${name} ON ${parseGrantScope(scope).text} TO grantee`);
-      expect.soft(advice.length === 0, `${name} on ${scope}`).toBe(isGranted);
+      const isRejected = name !== "GRANT OPTION" && findPrivilegeViolation(name, scope) === "outOfScope";
+      // Admission rejects an unsafe privilege at every scope, whatever the server would do.
+      if (isUnsafePrivilege(name)) continue;
+      expect.soft(advice.length === 0 && !isRejected, `${name} on ${scope}`).toBe(isGranted);
     }
 }, 120_000);
 
