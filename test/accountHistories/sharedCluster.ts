@@ -53,7 +53,7 @@ export class SharedCluster {
         subnet,
         members: 2,
         witness: true,
-        usesCachedData: !foldsCase,
+
         config,
         intentLimitMs: CLUSTER_TIMEOUT_MS,
       }),

@@ -40,6 +40,7 @@ export interface InstanceClusterContext extends EmulatedCluster {
   readonly mysqlPackage: MysqlPackage;
   readonly options: {
     readonly usesCachedData?: boolean;
+    readonly config?: Readonly<Record<string, string>>;
     readonly image?: string;
     readonly nodeBinary?: string;
     readonly programs?: PodProgramSource;
@@ -77,7 +78,7 @@ export class LoopbackInstance {
     const datadir = path.join(this.directory, "data/mysql");
     const { options, mysqlPackage } = this.cluster;
     if (options.usesCachedData && this.role !== "witness" && !existsSync(datadir))
-      await copyDataDirectoryTemplate(datadir, TEST_MYSQL_ACCOUNTS, mysqlPackage);
+      await copyDataDirectoryTemplate(datadir, TEST_MYSQL_ACCOUNTS, mysqlPackage, options.config);
     await this.installBundles();
     const log = createWriteStream(this.logFile, { flags: "a" });
     if (options.image !== undefined) chownToPodUser(this.cluster.directory);

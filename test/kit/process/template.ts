@@ -23,14 +23,19 @@ export async function copyDataDirectoryTemplate(
   datadir: string,
   secrets: AccountSecrets,
   install: MysqlPackage,
+  { lower_case_table_names }: Readonly<Record<string, string>> = {},
 ): Promise<void> {
+  // MySQL fixes this option when it initialises the directory.
+  const config = { ...SMALL_MYSQLD_OPTIONS, ...(lower_case_table_names && { lower_case_table_names }) };
   const key = createHash("sha256")
-    .update(JSON.stringify([buildFirstBootScript(secrets), SMALL_MYSQLD_OPTIONS]))
+    .update(JSON.stringify([buildFirstBootScript(secrets), config]))
     .digest("hex")
     .slice(0, 12);
   const template = join(TEST_CACHE_DIRECTORY, `mysqld-template-${TESTED_MYSQL_SERIES}-${key}`);
   if (!existsSync(template)) {
-    const making = pendingTemplates.get(template) ?? createTemplate(template, secrets, install);
+    const making =
+      pendingTemplates.get(template) ??
+      createTemplate(template, secrets, { ...install, config: { ...config, ...install.config } });
     pendingTemplates.set(template, making);
     await making;
   }
@@ -46,9 +51,7 @@ async function createTemplate(
   // The lanes of a fault run have their own PID namespaces, so a process ID would not be unique.
   const partial = `${template}.${randomUUID()}`;
   const [config, boot] = [join(directory, "my.cnf"), join(directory, "boot.sql")];
-  const options = Object.entries({ ...SMALL_MYSQLD_OPTIONS, ...install.config }).map(
-    ([name, value]) => `${name}=${value}`,
-  );
+  const options = Object.entries(install.config).map(([name, value]) => `${name}=${value}`);
   const plugins = "plugin_load_add=semisync_source.so;semisync_replica.so;mysql_clone.so";
   await writeFile(config, ["[mysqld]", ...options, plugins, ""].join("\n"));
   await writeFile(boot, buildFirstBootScript(secrets));
