@@ -19,6 +19,8 @@ import type { ClientCertificate } from "./client";
 import { CLUSTER_NAMESPACE, type ClusterEvent, type NamespaceAccess } from "./model/steps";
 
 const CLUSTER_TIMEOUT_MS = 300_000;
+/** The histories cannot follow an election that the load has caused. */
+const PATIENT_TIMING = { heartbeatMs: 500, electionTimeoutMs: 10_000 };
 const HOUR_MS = 3_600_000;
 const MARKER = { kind: "MySQLUser", namespace: CLUSTER_NAMESPACE, name: "marker" } as const;
 
@@ -53,6 +55,7 @@ export class SharedCluster {
         subnet,
         members: 2,
         witness: true,
+        timing: PATIENT_TIMING,
 
         config,
         intentLimitMs: CLUSTER_TIMEOUT_MS,
@@ -104,11 +107,15 @@ export class SharedCluster {
   private async changeMarker(): Promise<void> {
     const { kube } = this.controller;
     await applyOrThrow(kube, MARKER, { limits: { queriesPerHour: ++this.markerCount } });
-    await waitFor("an unrelated MySQLUser to be applied", { deadlineMs: 90_000, intervalMs: 50 }, () => {
-      const { metadata, status } = findResource(kube, MARKER) ?? {};
-      const isApplied = status?.phase === "Ready" && status.observedGeneration === metadata?.generation;
-      return isApplied ? { value: true } : (status?.conditions?.[0]?.message ?? "no status");
-    });
+    await waitFor(
+      "an unrelated MySQLUser to be applied",
+      { deadlineMs: CLUSTER_TIMEOUT_MS, intervalMs: 50 },
+      () => {
+        const { metadata, status } = findResource(kube, MARKER) ?? {};
+        const isApplied = status?.phase === "Ready" && status.observedGeneration === metadata?.generation;
+        return isApplied ? { value: true } : (status?.conditions?.[0]?.message ?? "no status");
+      },
+    );
     await this.checkReplication();
     await this.waitForReplicas();
   }
