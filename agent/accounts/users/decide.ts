@@ -66,7 +66,12 @@ function planPresentUser(
       ? `The role ${role} has been dropped. Remove it from spec.roles.`
       : undefined);
   const roles = user.roles.filter((role) => checkRole(role) === undefined);
-  const declared = buildDesiredAccounts({ ...user, roles }, context);
+  // An account that no resource declares, such as a retained one, may have this one as a role.
+  const isRole = owned.some(({ grantees }) => grantees.length > 0);
+  const declared = buildDesiredAccounts(
+    { ...user, roles },
+    isRole ? { ...context, roles: new Set([user.name]) } : context,
+  );
   const mayCreate = user.hashes.length > 0 && (owned.length > 0 || roles.length === user.roles.length);
   const desired = mayCreate ? declared : keepExistingLogins(declared, owned, { ...user, ...context });
   const plans = desired.map((account) => planAccount(account, user, context));

@@ -29,11 +29,11 @@ export function buildOlderPodsConditions({ cluster, observed }: ClusterStatusCon
   const setStopped = (stopped: boolean): string =>
     `${kubectl} patch mysql ${name} --type=merge -p '${JSON.stringify({ spec: { stopped } })}'`;
   const wait = `${kubectl} wait mysql ${name} --for=jsonpath='{.status.phase}'=Stopped --timeout=10m`;
-  const stop = ` Or stop and start the cluster, which keeps its data: ${setStopped(true)} && ${wait} && ${setStopped(false)}`;
+  const remedy = usesEphemeralStorage(cluster.spec)
+    ? `It cannot be stopped, so install Porpoise ${PREVIOUS_RELEASE}, run a restart operation, and upgrade again.`
+    : `To replace them, stop and start the cluster, which keeps its data: ${setStopped(true)} && ${wait} && ${setStopped(false)}`;
   const message =
     `A Porpoise release before ${PREVIOUS_RELEASE} created the pods of ${joinInstanceNames(older)}. ` +
-    "The cluster keeps running, but its pods and agents are not updated. " +
-    `To replace them one at a time, install Porpoise ${PREVIOUS_RELEASE}, run a restart operation, and upgrade again.` +
-    (usesEphemeralStorage(cluster.spec) ? "" : stop);
+    `The cluster keeps running, but its pods and agents are not updated. ${remedy}`;
   return [stalledCondition("PodsTooOld", message)];
 }

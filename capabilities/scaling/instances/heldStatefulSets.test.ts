@@ -30,12 +30,12 @@ async function beginStop(): Promise<void> {
   await harness.reconcileTimes(2);
 }
 
-test("reports the pods and both ways out, and keeps the cluster ready", async () => {
+test("reports the pods and the way out, and keeps the cluster ready", async () => {
   await harness.reconcile();
   expect(harness.condition("Stalled")).toMatchObject({
     status: "True",
     reason: "PodsTooOld",
-    message: expect.stringMatching(/shop-0, shop-1, shop-2\..*install Porpoise 0\.6\.0.*"stopped":true/),
+    message: expect.stringMatching(/shop-0, shop-1, shop-2\..*stop and start.*"stopped":true/),
   });
   expect(harness.condition("Ready").status).toBe("True");
   expect(harness.cluster().status?.phase).toBe("Ready");

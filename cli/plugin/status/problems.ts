@@ -89,7 +89,7 @@ const ACTION_BY_REASON: Readonly<Record<ClusterReason, string>> = {
   IssuerFailed: "check cert-manager and the issuer",
   Unschedulable: "add node capacity, or reduce the resource requests or placement constraints",
   ImagePull: "check the image name and the image pull secrets",
-  PodsTooOld: "replace the pods in one of the ways that the message gives",
+  PodsTooOld: "replace the pods as the message describes",
   PreflightFailed: "correct the field that the message names, or revert the change",
   ContainerFailing: "read the log of the container, then correct or remove it",
   AgentUnreachable: "check the network between the controller and the MySQL pods",

@@ -159,9 +159,11 @@ function convergeLogins(state: State, user: User): void {
   user.require = spec.require;
 }
 
-/** A privilege on `*.*` also reaches the grant tables while the account has roles or is declared as one. */
+/** A privilege on `*.*` also reaches the grant tables while the account has roles or is one. */
 function listGrantTableRights({ users }: State, { name, spec }: User, rights: readonly Right[]): Right[] {
-  const usesRoles = spec?.roles.length !== 0 || users.some((other) => other.spec?.roles.includes(name));
+  const usesRoles =
+    spec?.roles.length !== 0 ||
+    users.some((other) => [other.spec, ...other.accounts].some((one) => one?.roles.includes(name)));
   return rights
     .map(parseRight)
     .filter(({ database, privilege }) => usesRoles && database === "*" && privilege !== "SELECT")
