@@ -8,7 +8,7 @@ import { CLONE_MIB_PER_S } from "../../../../api/mysql/clone";
 import { createCloneRateState, type CloneRateState } from "../../../../api/plan/cloneRate";
 import { WAITING_FOR_DONOR_STAGE } from "../../../../api/wire/clone";
 import type { Corruption } from "../../../../api/wire/corruption";
-import { quoteAccount, quoteString } from "../../../../api/mysql/quote";
+import { quoteAccount, quoteIdentifier, quoteString } from "../../../../api/mysql/quote";
 import { computeBackoffMs } from "../../../../utils/backoff";
 import { isDonorBusyError } from "../../../../utils/cloneSessions";
 import { getErrorMessage } from "../../../../utils/errorMessage";
@@ -46,6 +46,7 @@ import { buildXaRollbackSql, LIST_PREPARED_XA_SQL } from "../../../../api/mysql/
 
 /** "Restart server failed": the data is complete (mysql.md, Clone). */
 const RESTART_FAILED = 3707;
+const ER_SCHEMA_READ_ONLY = 3989;
 const POLL_MS = 500;
 /**
  * The recipient cannot see the donor's preparation, which takes longer the more tables there are. The timeout
@@ -294,6 +295,7 @@ async function runClone(
     );
     await Promise.race([statement, watchProgress(server, stallMs, ended.signal)]);
   } catch (error) {
+    if (getMysqlErrorNumber(error) === ER_SCHEMA_READ_ONLY) await makeDatabasesWritable(session);
     if (!isComplete(error))
       throw new CloneFailedError(`failed to clone from ${donor}: ${getErrorMessage(error)}`, {
         cause: error,
@@ -314,6 +316,18 @@ async function rollBackPrepared(session: MysqlSession): Promise<number> {
   if (prepared.length > 0) await session.query("SET SESSION sql_log_bin=0");
   for (const row of prepared) await session.query(buildXaRollbackSql(row));
   return prepared.length;
+}
+
+/**
+ * CLONE cannot drop the tables of a read-only database, so this prepares the next attempt. Doing it in advance
+ * would change a member that keeps its data because the donor is busy.
+ */
+async function makeDatabasesWritable(session: MysqlSession): Promise<void> {
+  const rows = await session.query(
+    "SELECT schema_name name FROM information_schema.schemata_extensions WHERE options LIKE '%READ ONLY=1%'",
+  );
+  const changes = rows.map(({ name }) => `ALTER DATABASE ${quoteIdentifier(String(name))} READ ONLY = 0`);
+  await session.batch(["SET SESSION sql_log_bin=0", ...changes]);
 }
 
 const isComplete = (error: unknown): boolean => getMysqlErrorNumber(error) === RESTART_FAILED;
