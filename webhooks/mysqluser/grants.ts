@@ -2,7 +2,7 @@
 import { listGrants, type MySQLUser, type MySQLUserGrant } from "../../api/kinds/mysqluser";
 import { rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
 import { findPrivilegeViolation, writesAccountDatabases } from "../../api/mysql/grantRules";
-import { ALL_PRIVILEGES, normalisePrivilegeName } from "../../api/mysql/privilegeNames";
+import { ALL_PRIVILEGES, DATABASE_PRIVILEGES, normalisePrivilegeName } from "../../api/mysql/privilegeNames";
 import type { AdmissionChange } from "../common/admission";
 import type { UserAdmissionFacts } from "./facts";
 import { listKnownPrivileges, suggestPrivilege } from "./grantAdvice";
@@ -32,10 +32,9 @@ function validatePrivilege(got: string, scope: string, at: FieldPath): Validatio
         remedy: "Use preset: admin.",
       }),
     ];
-  const known = listKnownPrivileges();
-  const remedy = known.includes(name)
+  const remedy = listKnownPrivileges().includes(name)
     ? 'It applies to the whole server, so remove it or grant it on "*.*".'
-    : suggestPrivilege(name, known);
+    : suggestPrivilege(name, DATABASE_PRIVILEGES);
   return [
     rejectField(at, "must be a privilege on a database or table", { got: `${got} on ${scope}`, remedy }),
   ];
