@@ -46,7 +46,7 @@ export function hostIncludes(wide: string, narrow: string): boolean {
 
 /**
  * Whether MySQL prefers an account with the host `wide` for the clients of `narrow`. It tries CIDR notation first,
- * then netmasks and then wildcards, whatever their width.
+ * then netmask notation and then wildcards, whatever their width.
  */
 export function hostShadows(wide: string, narrow: string): boolean {
   const rank = (host: string): number =>

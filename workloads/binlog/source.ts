@@ -12,7 +12,7 @@ import { join } from "node:path";
 import type { Duplex } from "node:stream";
 import pTimeout from "p-timeout";
 import { createConnection, type RowDataPacket } from "mysql2/promise";
-import { connectWithAdminFallback } from "../../api/mysql/fullServer";
+import { connectWithAdminFallback } from "../../api/wire/fullServer";
 import { MYSQL_ADMIN_PORT } from "../../api/wire/agent";
 import type { ArchiverConfig } from "../../api/wire/archive";
 import { getErrorMessage } from "../../utils/errorMessage";

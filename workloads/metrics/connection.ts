@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { createConnection, type Connection } from "mysql2/promise";
-import { connectWithAdminFallback } from "../../api/mysql/fullServer";
+import { connectWithAdminFallback } from "../../api/wire/fullServer";
 import { MYSQL_ADMIN_PORT } from "../../api/wire/agent";
 import type { ExporterConfig, MonitoredMember } from "../../api/wire/metrics";
 import { readMountedLogin } from "./login";

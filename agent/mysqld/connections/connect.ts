@@ -9,7 +9,7 @@ import { createConnection, type Connection, type ConnectionOptions } from "mysql
 import { withTimeout } from "../../runtime/timeout";
 import { EXPRESSION_SQL_MODES } from "../../../api/mysql/dataOptions";
 import { quoteString } from "../../../api/mysql/quote";
-import { isServerFullError } from "../../../api/mysql/fullServer";
+import { isServerFullError } from "../../../api/wire/fullServer";
 import { getAdminSocketPath } from "./adminSocket";
 
 /** Applies once to connecting and once to the first statement. */

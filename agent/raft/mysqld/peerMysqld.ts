@@ -1,5 +1,5 @@
 /** Queries another member's mysqld. */
-import { connectWithAdminFallback } from "../../../api/mysql/fullServer";
+import { connectWithAdminFallback } from "../../../api/wire/fullServer";
 import type { GtidText } from "../../../api/mysql/gtid";
 import type { MemberId } from "../core/types";
 import {

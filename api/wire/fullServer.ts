@@ -1,5 +1,5 @@
 /** Logs in another way when all of a server's connections are in use (ADR 147). */
-import { ER_CON_COUNT_ERROR } from "../wire/agent";
+import { ER_CON_COUNT_ERROR } from "./agent";
 
 /** Also recognises the driver's error as the cause of another. */
 export const isServerFullError = (error: unknown): boolean =>
