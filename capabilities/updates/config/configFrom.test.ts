@@ -293,6 +293,14 @@ test("the generated Secret stays current for its pods after the last Secret is r
   expect(readMountedMyCnf()).toContain("max_connections = 300");
 });
 
+test("a Secret's options stay in effect, and hidden, while the file that replaces it is missing", async () => {
+  await ready();
+  harness.applySpec({ configFrom: [{ configMap: "tuning" }, { configMap: "misspelt" }] });
+  await harness.reconcileTimes(3);
+  expect([readSentOption("max_connections"), effective()?.["max_connections"]]).toEqual(["400", "<secret>"]);
+  expect(harness.listDeleteCalls("Pod")).toEqual([]);
+});
+
 test("MySQL's errors do not pass values from a Secret on to the status", () => {
   const secret = { digestKey: "k", values: { pwd: "hunter2", back_log: "7" } };
   const error = "unknown variable 'pwd=hunter2'";

@@ -82,8 +82,9 @@ export async function readOptionFiles(
     .map(({ title }) => `${title} ${UNDECODABLE_TEXT_PROBLEM}`);
   const { name, namespace } = cluster.metadata;
   const startupOptions = await readStartupOptions(dependencies.kube, cluster);
-  const generated = await readGeneratedSecret(dependencies.kube, cluster);
-  if (missing.length > 0 || undecodable.length > 0) {
+  const isUnreadable = missing.length > 0 || undecodable.length > 0;
+  const generated = await readGeneratedSecret(dependencies.kube, cluster, isUnreadable);
+  if (isUnreadable) {
     const [problems, action] = missing.length > 0 ? [missing, "Add it"] : [undecodable, "Convert it"];
     const ref = { apiVersion: "v1", kind: "ConfigMap", namespace, name: resourceNames.configMap(name) };
     const own = await dependencies.kube.get<ConfigMap>(ref);
@@ -125,19 +126,23 @@ function toSecretOptions(
   return generated && { digestKey: generated.digestKey, values: Object.fromEntries(values) };
 }
 
-/** Returns undefined unless the spec names a Secret. The config reconciler stores a new key before any pod uses it. */
+/**
+ * Returns undefined unless the spec names a Secret, or `usesCache` is set and the options that were last read came
+ * from one. The config reconciler stores a new key before any pod uses it.
+ */
 async function readGeneratedSecret(
   kube: Pick<KubeClient, "get">,
   { metadata: { name, namespace }, spec: { configFrom = [] } }: DefaultedCluster,
+  usesCache: boolean,
 ): Promise<GeneratedSecret | undefined> {
-  if (configFrom.every(({ secret }) => secret === undefined)) return undefined;
+  const namesSecret = configFrom.some(({ secret }) => secret !== undefined);
+  if (!namesSecret && !usesCache) return undefined;
   const ref = { apiVersion: "v1", kind: "Secret", namespace, name: resourceNames.configSecret(name) };
   const { data = {} } = (await kube.get<Secret>(ref)) ?? {};
   const read = (key: string): string => Buffer.from(data[key] ?? "", "base64").toString();
-  return {
-    digestKey: read(DIGEST_KEY) || randomBytes(16).toString("hex"),
-    cachedOptions: parseOptionsJson(read(CACHED_FILE_OPTIONS_KEY)),
-  };
+  const cachedOptions = parseOptionsJson(read(CACHED_FILE_OPTIONS_KEY));
+  if (!namesSecret && Object.keys(cachedOptions ?? {}).length === 0) return undefined;
+  return { digestKey: read(DIGEST_KEY) || randomBytes(16).toString("hex"), cachedOptions };
 }
 
 /** As for mysqld, the encoding of comments does not matter. */
