@@ -72,7 +72,8 @@ function planPresentUser(
     { ...user, roles },
     isRole ? { ...context, roles: new Set([user.name]) } : context,
   );
-  const mayCreate = user.hashes.length > 0 && (owned.length > 0 || roles.length === user.roles.length);
+  const mayCreate =
+    user.hashes.length > 0 && (owned.length > 0 || !user.roles.some(context.checkReservedName));
   const desired = mayCreate ? declared : keepExistingLogins(declared, owned, { ...user, ...context });
   const plans = desired.map((account) => planAccount(account, user, context));
   const hosts = normaliseAccountHosts(user);
