@@ -22,7 +22,7 @@ export interface AccountReconcileOutcome {
   /** Set if the user must intervene. */
   readonly isStuck?: true;
   readonly hosts?: readonly string[];
-  /** If absent, the lists in the status stay as they are. */
+  /** Omitting this leaves the lists in the status unchanged. */
   readonly findings?: AccountFindings;
   /** The compromise request that MySQL has carried out. */
   readonly compromisedAt?: string;
