@@ -8,7 +8,7 @@ import { buildColumnLiteralExpression } from "./literals";
 import type { DumpedTable } from "./table";
 
 /** The same size as mysqldump uses. A single row may exceed it. */
-const STATEMENT_BYTES = 2 ** 20;
+export const STATEMENT_BYTES = 2 ** 20;
 /** The line after the last row, which also terminates the statement. */
 const END = ";\n";
 /** The server returns NULL for a row that exceeds max_allowed_packet. */
@@ -37,25 +37,28 @@ export interface RowClient {
   read(): Promise<Buffer>;
 }
 
+/** Returns the statement up to and including VALUES. @param table the quoted name */
+export function buildInsertHead(table: string, { columns, rowSettings }: DumpedTable): string {
+  const names = columns.map((column) => quoteIdentifier(column.name)).join(",");
+  // Replicas evaluate the expressions too. Without the hint, the binary log has the time zone only if the
+  // statement's first row has used it, which a NULL does not.
+  const hint = rowSettings ? `/*+ SET_VAR(time_zone=${quoteDumpString(rowSettings.timeZone)}) */ ` : "";
+  return `INSERT ${hint}INTO ${table} (${names}) VALUES`;
+}
+
 /** @throws Error naming the table */
 export async function* dumpTableRows(
   client: RowClient,
   db: string,
   name: string,
-  { columns, rowSettings: settings }: DumpedTable,
+  dumped: DumpedTable,
 ): AsyncGenerator<Buffer> {
   // A table may have only generated columns.
-  const row = columns.map(buildColumnLiteralExpression).join(",',',") || "''";
+  const row = dumped.columns.map(buildColumnLiteralExpression).join(",',',") || "''";
   const table = quoteQualifiedName(db, name);
   client.send(`SELECT CONCAT(',(',${row},')') FROM ${table};\nSELECT ';';\n`);
-  const names = columns.map((column) => quoteIdentifier(column.name)).join(",");
-  // Replicas evaluate the expressions too. Without the hint, the binary log has the time zone only if the
-  // statement's first row has used it, which a NULL does not.
-  const hint = settings ? `/*+ SET_VAR(time_zone=${quoteDumpString(settings.timeZone)}) */ ` : "";
   try {
-    yield* groupRowsIntoInserts(`INSERT ${hint}INTO ${quoteIdentifier(name)} (${names}) VALUES `, () =>
-      client.read(),
-    );
+    yield* groupRowsIntoInserts(`${buildInsertHead(quoteIdentifier(name), dumped)} `, () => client.read());
   } catch (error) {
     throw new Error(`failed to dump table ${db}.${name}: ${getErrorMessage(error)}`, { cause: error });
   }

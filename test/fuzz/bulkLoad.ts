@@ -5,7 +5,7 @@ import { buffer as readAll } from "node:stream/consumers";
 import { deriveRowSettings } from "../../lib/sqlDump/rowSettings";
 import { TableRewriter } from "../../workloads/dump/rewriteTables";
 import { splitDumpSections } from "../../workloads/dump/sections";
-import { buildInsertSyntax, RowBatchBuilder } from "../../workloads/migration/rowEncoding";
+import { buildInsertSyntax, RowBatchBuilder } from "../../workloads/dump/rowEncoding";
 import { TableChecksum } from "../../workloads/dump/tableChecksum";
 
 export const ROW_PACKET_CORPUS = ["\x0212\x04it's\x03'a'", `\xfb\xfc\x00\x01${"\\".repeat(256)}\x04NULL`].map(

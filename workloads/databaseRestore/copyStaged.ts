@@ -9,7 +9,8 @@ import { streamDatabaseDump } from "../dump/read";
 import type { DataFinding } from "../job/differences";
 import type { JobMysqld } from "../job/mysqld";
 import type { JobProgressTracker } from "../job/progress";
-import { throttleStream, type ByteRateLimiter } from "../job/rateLimiter";
+import type { ByteRateLimiter } from "../job/rateLimiter";
+import { copyRowsToPrimary, type CopiedTable } from "./copyRows";
 import { connectWithRetries, withPrimarySession, type PrimaryLogin } from "./primary";
 
 interface StagedCopy {
@@ -37,10 +38,20 @@ export async function copyStagedDatabases(
     signal: AbortSignal.any([signal, ended.signal]),
   });
   expected.catch(() => undefined); // It is awaited after the load.
+  // The dump only creates the tables. Staged tables have no triggers, so their rows can follow all definitions.
+  const deferred: CopiedTable[] = [];
+  const deferRows = (table: CopiedTable): Buffer => {
+    deferred.push(table);
+    return Buffer.alloc(0);
+  };
   try {
     const loaded = await loadTables({
-      read: () => throttleStream(streamDatabaseDump(source, staged), throttle, progress),
-      load: (statements) => loadSqlStream(address, statements),
+      read: () => streamDatabaseDump(source, staged, "rows", deferRows),
+      async load(statements) {
+        deferred.length = 0;
+        await loadSqlStream(address, statements);
+        await copyRowsToPrimary(server, address, { tables: deferred, throttle, progress });
+      },
       serverSettings,
     });
     const connect = () => connectWithRetries(address);

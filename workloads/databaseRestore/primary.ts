@@ -5,7 +5,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { createConnection, type Connection } from "mysql2/promise";
+import { createConnection, type Connection, type ConnectionOptions } from "mysql2/promise";
 import { computeBackoffMs } from "../../utils/backoff";
 import { getErrorMessage } from "../../utils/errorMessage";
 import type { SqlResultRow, SqlQueryFunction } from "../job/mysqld";
@@ -64,20 +64,24 @@ export async function withPrimarySession<T>(
   }
 }
 
-export async function connectWithRetries({
-  host,
-  port,
-  user,
-  password,
-  ca,
-  signal,
-}: PrimaryLogin): Promise<Connection> {
+export async function connectWithRetries(
+  { host, port, user, password, ca, signal }: PrimaryLogin,
+  options: Pick<ConnectionOptions, "flags"> = {},
+): Promise<Connection> {
   const authority = await readFile(ca);
   const sinceMs = performance.now();
   for (let retries = 0; ; retries += 1) {
     try {
       const ssl = { ca: authority };
-      return await createConnection({ host, port, user, password, ssl, connectTimeout: CONNECT_TIMEOUT_MS });
+      return await createConnection({
+        ...options,
+        host,
+        port,
+        user,
+        password,
+        ssl,
+        connectTimeout: CONNECT_TIMEOUT_MS,
+      });
     } catch (error) {
       if (performance.now() - sinceMs > PRIMARY_WAIT_MS)
         throw new Error(`cannot connect to the primary as ${user}: ${getErrorMessage(error)}`, {

@@ -218,7 +218,7 @@ function planFiles(
   const databases = names.map((name) => ({
     identity: { holds: "database", database: name } as const,
     read: () =>
-      streamDatabaseDump(source, [name], "rows", (table, readRows) =>
+      streamDatabaseDump(source, [name], "rows", ({ name: table }, readRows) =>
         largeTables.some((one) => one["db"] === name && one["name"] === table) ? readRows : undefined,
       ),
     readWithoutRows: () => streamDatabaseDump(source, [name], "definitions"),

@@ -1,8 +1,8 @@
 /**
- * A session that sends INSERT statements to the Job's own mysqld as bytes. mysql2 accepts statements only as
+ * A session that sends INSERT statements as bytes. mysql2 accepts statements only as
  * strings, and the mysql client scans every byte, so this class uses the socket directly after the login.
  */
-import { createConnection } from "mysql2/promise";
+import { createConnection, type Connection, type ConnectionOptions } from "mysql2/promise";
 import { getConnectionSocket, detachSocket } from "../../lib/mysqlProtocol/mysql2Client";
 import { PacketConnection } from "../../lib/mysqlProtocol/connection";
 import { parseErrorPacket } from "../../lib/mysqlProtocol/messages";
@@ -21,14 +21,34 @@ export const LOAD_SESSION_SQL = `${buildRowSettingsStatement(DEFAULT_ROW_SETTING
 const SESSION = `${LOAD_SESSION_SQL}, character_set_connection=utf8mb4, character_set_client=binary`;
 
 export class InsertSession {
-  private constructor(private readonly connection: PacketConnection) {}
+  private constructor(
+    private readonly connection: PacketConnection,
+    private readonly lostMessage: string,
+  ) {}
 
-  static async open(socketPath: string): Promise<InsertSession> {
-    const flags = ["-CLIENT_QUERY_ATTRIBUTES"];
-    const connection = await createConnection({ socketPath, user: SQL_LOADER_ACCOUNT, flags });
+  /** Connects to the Job's own mysqld. */
+  static open(socketPath: string): Promise<InsertSession> {
+    return InsertSession.openWith(
+      (options) => createConnection({ ...options, socketPath, user: SQL_LOADER_ACCOUNT }),
+      "mysqld closed the connection, possibly because the Job ran out of memory or disk space",
+    );
+  }
+
+  /** @param lostMessage the error for a connection that breaks */
+  static async openWith(
+    connect: (options: Pick<ConnectionOptions, "flags">) => Promise<Connection>,
+    lostMessage: string,
+  ): Promise<InsertSession> {
+    const connection = await connect({ flags: ["-CLIENT_QUERY_ATTRIBUTES"] });
     connection.on("error", () => undefined); // `execute` reports a lost connection.
-    const session = new InsertSession(new PacketConnection(detachSocket(getConnectionSocket(connection))));
-    await session.execute(Buffer.from(SESSION));
+    const session = new InsertSession(
+      new PacketConnection(detachSocket(getConnectionSocket(connection))),
+      lostMessage,
+    );
+    await session.execute(Buffer.from(SESSION)).catch((error: unknown) => {
+      session.close();
+      throw error;
+    });
     return session;
   }
 
@@ -37,9 +57,7 @@ export class InsertSession {
     this.send(statement);
     const response = await this.connection.read().catch(() => undefined);
     if (response === undefined)
-      throw new Error(
-        "mysqld closed the connection, possibly because the Job ran out of memory or disk space",
-      );
+      throw Object.assign(new Error(this.lostMessage), { code: "PROTOCOL_CONNECTION_LOST" });
     if (response[0] === RESPONSE.ok) return;
     const { errno, sqlState, message } = parseErrorPacket(response);
     throw new StatementRejectedError(`ERROR ${errno} (${sqlState}): ${message}`, undefined, errno);

@@ -1,11 +1,12 @@
 /** Dumps databases as SQL from which another server recreates them bit for bit. */
+import type { TableName } from "../../api/mysql/tableName";
 import type { JobMysqld } from "../job/mysqld";
 import { spawnMysqlClient, type MysqlClientConfig } from "./client";
 import { fillDumpSkeleton } from "../../lib/sqlDump/skeleton";
 import type { SeparateRows } from "./parallelDump";
 import { dumpTableRows, ROW_CLIENT_FLAGS, ROW_SESSION_SQL, type RowClient } from "../../lib/sqlDump/rows";
 import { UTC } from "../../lib/sqlDump/rowSettings";
-import { adaptToPrimaryZone, readTableDefinition } from "../../lib/sqlDump/table";
+import { adaptToPrimaryZone, readTableDefinition, type DumpedTable } from "../../lib/sqlDump/table";
 
 /**
  * `rows`: everything in the databases.
@@ -40,7 +41,7 @@ export async function* streamDatabaseDump<Separate = never>(
   { server, signal, clients, primaryZone = UTC }: DumpSourceServer,
   databases: readonly string[],
   scope: DumpScope = "rows",
-  separate?: (table: string, readRows: SeparateRows) => Separate | undefined,
+  separate?: (table: TableName & DumpedTable, readRows: SeparateRows) => Separate | undefined,
 ): AsyncGenerator<Buffer | Separate> {
   const clientConfig: MysqlClientConfig = { socket: server.socket, ...server.account, signal, clients };
   const client = spawnMysqlClient(clientConfig, "mysqldump", [
@@ -48,7 +49,7 @@ export async function* streamDatabaseDump<Separate = never>(
     ...["--databases", "--", ...databases],
   ]);
   client.stdin.end();
-  const rows = startRowClient(clientConfig);
+  let rows: ReturnType<typeof startRowClient> | undefined;
   try {
     yield* fillDumpSkeleton<Buffer | Separate>(client.stdout as AsyncIterable<Buffer>, {
       table: async (db, name) =>
@@ -57,7 +58,7 @@ export async function* streamDatabaseDump<Separate = never>(
           primaryZone,
         ),
       rows(db, name, table) {
-        const replacement = separate?.(name, async function* () {
+        const replacement = separate?.({ ...table, database: db, name }, async function* () {
           const own = startRowClient(clientConfig);
           try {
             yield* dumpTableRows(own, db, name, table);
@@ -65,7 +66,9 @@ export async function* streamDatabaseDump<Separate = never>(
             own.close();
           }
         });
-        return replacement === undefined ? dumpTableRows(rows, db, name, table) : [replacement];
+        if (replacement !== undefined) return [replacement];
+        rows ??= startRowClient(clientConfig);
+        return dumpTableRows(rows, db, name, table);
       },
     });
     const { exitCode, stderr } = await client.exited;
@@ -73,7 +76,7 @@ export async function* streamDatabaseDump<Separate = never>(
       throw new Error(formatDumpError(databases, stderr || `mysqldump exited with code ${exitCode}`));
   } finally {
     client.kill();
-    rows.close();
+    rows?.close();
   }
 }
 

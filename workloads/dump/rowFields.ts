@@ -1,4 +1,4 @@
-/** Selects column values in a form that identifies them, for a migration's copy and for checksums. Pure. */
+/** Selects column values in a form that identifies them, for copies and for checksums. Pure. */
 import { quoteIdentifier } from "../../api/mysql/quote";
 import { appendUtcOffset, buildColumnLiteralExpression, type DumpedColumn } from "../../lib/sqlDump/literals";
 
@@ -47,3 +47,12 @@ export function selectField(column: DumpedColumn, isLegacySource: boolean): Sele
     ? { expression: buildColumnLiteralExpression(column), format: "literal" }
     : { expression: value, format: "bytes" };
 }
+
+/** A table may have only generated columns. Its rows then have one field, which adds nothing to an INSERT. */
+export const selectInsertedFields = (
+  columns: readonly DumpedColumn[],
+  isLegacySource: boolean,
+): SelectedField[] =>
+  columns.length === 0
+    ? [{ expression: "''", format: "literal" }]
+    : columns.map((column) => selectField(column, isLegacySource));

@@ -117,13 +117,19 @@ const START_IDLE_MS = 60_000;
 const FALLBACK_POOL_SIZES = ["80M", "96M"];
 const MAX_ERROR_LINES = 20;
 
+/** Several steps of a restore need the version, and loading the binary is slow. */
+const versionsByCommand = new Map<string, string>();
+
 /** Returns the binary's version, such as "9.7.4". */
 export async function readMysqldBinaryVersion({ command, signal }: JobMysqldConfig): Promise<string> {
+  const known = versionsByCommand.get(command.join());
+  if (known !== undefined) return known;
   const [file = "", ...leading] = command;
   const { stdout } = await promisify(execFile)(file, [...leading, "--no-defaults", "--version"], { signal });
   const version = /Ver (\d+\.\d+\.\d+)/.exec(stdout)?.[1];
   if (version === undefined)
     throw new Error(`cannot find a version number in the output of ${file} --version: ${stdout.trim()}`);
+  versionsByCommand.set(command.join(), version);
   return version;
 }
 

@@ -1,19 +1,10 @@
-/** Reads a table's rows in a form that reloads bit for bit, and that is the same on the source and the copy. */
-import { Readable } from "node:stream";
-import type { Connection } from "mysql2/promise";
+/** Selects a table's rows in a form that reloads bit for bit, and that is the same on the source and the copy. */
 import { quoteIdentifier } from "../../api/mysql/quote";
 import { markOffsetColumns, type DumpedColumn } from "../../lib/sqlDump/literals";
 import type { RowSettings } from "../../lib/sqlDump/rowSettings";
-import { getConnectionSocket, visitRows } from "../../lib/mysqlProtocol/mysql2Client";
-import { selectField, type FieldFormat } from "../dump/rowFields";
-import {
-  buildInsertSyntax,
-  LOAD_DATA_SYNTAX,
-  RowBatchBuilder,
-  type RowBatch,
-  type RowSyntax,
-} from "./rowEncoding";
-import type { GeneratedFields, TableChecksum } from "../dump/tableChecksum";
+import { selectField, selectInsertedFields, type FieldFormat } from "../dump/rowFields";
+import { buildInsertSyntax, LOAD_DATA_SYNTAX, type RowSyntax } from "../dump/rowEncoding";
+import type { GeneratedFields } from "../dump/tableChecksum";
 import { quoteObjectName, type ExternalTableDefinition } from "./schema";
 
 export type CopiedTable = Pick<
@@ -45,9 +36,7 @@ export function buildRowLayout(
   const unchecked = table.columns.filter(isUnchecked);
   const columns = markOffsetColumns([...new Set([...unchecked, ...table.columns])], settings);
   const stored = table.storedColumns?.filter((column) => !isUnchecked(column)) ?? [];
-  const fields = columns.map((column) => selectField(column, isLegacySource));
-  // A table may have only generated columns.
-  if (fields.length === 0) fields.push({ expression: "''", format: "literal" });
+  const fields = selectInsertedFields(columns, isLegacySource);
   const names = columns.map((column) => quoteIdentifier(column.name)).join(",");
   const name = quoteObjectName(table);
   const hasLiterals = fields.some(({ format }) => format === "literal");
@@ -78,33 +67,4 @@ function selectIsChangedByText({ name }: DumpedColumn, at: number): string {
   const print = (document: string): string => `CAST(${document} AS CHAR CHARACTER SET utf8mb4)`;
   const copy = `CAST(${print(column)} AS JSON)`;
   return `MAX(${column} <> ${copy} OR LENGTH(${print(column)}) <> LENGTH(${print(copy)})) c${at}`;
-}
-
-/**
- * Reads about one batch ahead of the consumer. A consumer that stops early must close the connection.
- * @param range the clauses that follow the table's name
- */
-export function streamRowBatches(
-  connection: Connection,
-  layout: RowLayout,
-  range: string,
-  checksum: TableChecksum,
-): AsyncIterable<RowBatch> {
-  const socket = getConnectionSocket(connection);
-  const builder = new RowBatchBuilder(layout.syntax, layout.formats);
-  const batches = new Readable({ objectMode: true, highWaterMark: 1, read: () => void socket.resume() });
-  visitRows(connection, layout.selectSql + range, (row) => {
-    checksum.add(row);
-    builder.add(row);
-    if (builder.isFull && !batches.push(builder.take())) socket.pause();
-  }).then(
-    () => {
-      const last = builder.take();
-      if (last) batches.push(last);
-      batches.push(null);
-      socket.resume();
-    },
-    (error: Error) => batches.destroy(error),
-  );
-  return batches;
 }

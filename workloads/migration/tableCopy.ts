@@ -20,8 +20,9 @@ import type { JobProgressTracker } from "../job/progress";
 import { visitRows } from "../../lib/mysqlProtocol/mysql2Client";
 import { buildRangeClauses, findRangeEnd, type KeyBoundary, type TableCopyPlan } from "./keyRanges";
 import { TableChecksum } from "../dump/tableChecksum";
-import type { RowBatch } from "./rowEncoding";
-import { streamRowBatches, type RowLayout } from "./rows";
+import { streamRowBatches } from "../dump/rowBatches";
+import { RowBatchBuilder, type RowBatch } from "../dump/rowEncoding";
+import type { RowLayout } from "./rows";
 import { quoteObjectName } from "./schema";
 import { RELEASE_METADATA_LOCKS } from "./snapshot";
 
@@ -87,9 +88,10 @@ export class TableCopy {
 
   private async copyRange(worker: CopyWorker, range: string): Promise<void> {
     const { source, inserter, target } = worker;
-    const { loadDataSql, settings } = this.layout;
+    const { selectSql, loadDataSql, syntax, formats, settings } = this.layout;
     if (settings) await applySettings(worker, settings);
-    for await (const batch of streamRowBatches(source, this.layout, range, this.sourceChecksum)) {
+    const builder = new RowBatchBuilder(syntax, formats);
+    for await (const batch of streamRowBatches(source, selectSql + range, builder, this.sourceChecksum)) {
       await (loadDataSql === undefined
         ? inserter.execute(batch.bytes)
         : loadBatch(target, loadDataSql, batch));

@@ -5,7 +5,7 @@
  */
 import { LABEL } from "../../../api/kinds/labels";
 import type { Pod } from "../../../lib/kube/objects";
-import { NO_CLAIM_YET } from "../jobs/podBlockers";
+import { findScheduledCondition, isPodUnschedulable } from "../jobs/podBlockers";
 
 /** A Job that is still pending after this long is blocked by something else, so archiving resumes. */
 const MAX_YIELD_MS = 300_000;
@@ -40,16 +40,8 @@ function isBlockedByArchiver(pod: Pod, { claim, node, now }: ArchiverPlacement):
  * `node`.
  */
 const needsAnotherNode = (pod: Pod, node: string | undefined): boolean =>
-  isUnschedulable(pod) ||
+  isPodUnschedulable(pod) ||
   (node !== undefined && pod.spec?.nodeName !== undefined && pod.spec.nodeName !== node);
-
-function isUnschedulable(pod: Pod): boolean {
-  const { status, message = "" } = findScheduledCondition(pod) ?? {};
-  return status === "False" && !NO_CLAIM_YET.test(message);
-}
-
-const findScheduledCondition = ({ status }: Pod) =>
-  status?.conditions?.find(({ type }) => type === "PodScheduled");
 
 /** Returns, for example, "Job back-00000001". */
 export const describePodOwner = ({ metadata: { labels = {}, name } }: Pod): string => {

@@ -42,8 +42,14 @@ export const listPodClaimNames = ({ spec }: Pick<Job, "spec">, pod: string): rea
     ephemeral ? [`${pod}-${name}`] : (persistentVolumeClaim?.claimName ?? []),
   );
 
-export const isPodSchedulable = ({ status }: Pod): boolean =>
-  status?.conditions?.find(({ type }) => type === "PodScheduled")?.status !== "False";
+export const findScheduledCondition = ({ status }: Pod) =>
+  status?.conditions?.find(({ type }) => type === "PodScheduled");
+
+export const isPodSchedulable = (pod: Pod): boolean => findScheduledCondition(pod)?.status !== "False";
+
+/** Unlike `isPodSchedulable`, this ignores the failures after which the scheduler tries again at once. */
+export const isPodUnschedulable = (pod: Pod): boolean =>
+  !isPodSchedulable(pod) && !SCHEDULER_RETRY.test(findScheduledCondition(pod)?.message ?? "");
 
 /** The Job's own ServiceAccount appears shortly, and so does the usage of a new quota. */
 const TRANSIENT_ERROR = /serviceaccount "(.*?)" not found|status unknown for quota/;
@@ -57,7 +63,7 @@ function describeCreationBlocker({ metadata }: Job, events: readonly StoredKubeE
 }
 
 /** The scheduler ran before it knew a new claim, or raced with the claim's provisioner. It then tries again. */
-export const NO_CLAIM_YET =
+const SCHEDULER_RETRY =
   /waiting for ephemeral volume controller|error getting PVC|-scratch" not found|the object has been modified/;
 
 /** Prefers a volume's own error, because the scheduler reports only that the volume is missing. */
@@ -77,7 +83,7 @@ function findSchedulingError(
   );
   if (refused?.message !== undefined) return refused.message;
   const { message } = findPodProblem({ status }) ?? {};
-  return NO_CLAIM_YET.test(message ?? "") ? undefined : message;
+  return SCHEDULER_RETRY.test(message ?? "") ? undefined : message;
 }
 
 /**

@@ -46,7 +46,7 @@ import { isRestoreInProgress, type RestoreRecordStore } from "./kind";
 import { describeRemainingData, inferLiveData, listPreRestoreDatabases, type LiveData } from "./outcome";
 import { ensureRestoreUser, mountRestoreUserSecret, deleteRestoreUser } from "./login";
 import { buildRestoreJobConfig, getRestoreJobOwner } from "../jobs/restoreJob";
-import { ensureScratchClaim, setScratchClaimOwner } from "./scratchClaim";
+import { ensureScratchClaim } from "./scratchClaim";
 import { describeRestoreOrigin } from "./origin";
 import {
   removeRestoreJob,
@@ -71,6 +71,7 @@ import { RESTORE_UNRESPONSIVE_TIMEOUT_MS } from "./swap";
 interface RestoreContext {
   readonly context: ReconcileContext;
   readonly store: RestoreRecordStore;
+  readonly observation?: { restoreAwaitsVolumeDeletion?: true };
 }
 
 export const isDatabaseRestore = ({ spec }: MySQLRestore): boolean => listRestoredNames(spec) !== undefined;
@@ -88,6 +89,7 @@ export async function startDatabaseRestore(
   const written = await writeRecordStatus(store, restore, started);
   const message = `Restoring ${describeRestoreScope(restore.spec)}${await describeRestoreOrigin(context, restore)} alongside the current data. The cluster stays available.`;
   await emitRecordEvent(store, written, "Started", message);
+  await ensureRestoreUser(context, written);
 }
 
 export async function advanceDatabaseRestore(work: RestoreContext, restore: MySQLRestore): Promise<void> {
@@ -97,11 +99,19 @@ export async function advanceDatabaseRestore(work: RestoreContext, restore: MySQ
   return restoredTo === undefined ? continueLoading(work, restore) : swapInDatabases(work, restore);
 }
 
-async function continueLoading({ context, store }: RestoreContext, restore: MySQLRestore): Promise<void> {
+async function continueLoading(
+  { context, store, observation }: RestoreContext,
+  restore: MySQLRestore,
+): Promise<void> {
   const { now } = context;
   const login = await ensureRestoreUser(context, restore);
   if (login !== undefined) return recordRestoreWait(store, restore, login);
   const progress = await prepareRestoredData(context, restore, createLoadJob);
+  if (
+    observation &&
+    (progress.kind === "retry" || (progress.kind === "waiting" && progress.isForVolumeDeletion))
+  )
+    observation.restoreAwaitsVolumeDeletion = true;
   if (progress.kind === "waiting") return recordRestoreWait(store, restore, progress.waitsFor);
   if (progress.kind === "running") {
     const message = `${progress.message}${describeFullRestore(restore.status)}`;
@@ -185,13 +195,7 @@ async function createLoadJob(
       ...(await mountRestoreSourceSnapshot(context, source)),
     ],
   });
-  const { apiVersion, kind, metadata } = await ensureJob(kube, job, input);
-  await setScratchClaimOwner(kube, jobRef, {
-    apiVersion,
-    kind,
-    name: metadata.name,
-    uid: metadata.uid ?? "",
-  });
+  await ensureJob(kube, job, input);
 }
 
 const usedBytes = ({ member }: ObservedInstance): number =>

@@ -49,6 +49,11 @@ async function startDatabaseRestore(): Promise<void> {
   await harness.reconcile();
 }
 
+async function schedulePod(): Promise<void> {
+  harness.startJobs({ phase: "Pending", conditions: [{ type: "PodScheduled", status: "True" }] });
+  await harness.reconcile();
+}
+
 async function killJob(): Promise<void> {
   harness.startJobs();
   harness.finishJob(JOB, undefined, 137);
@@ -74,12 +79,12 @@ test("the successor of a database restore's Job gets the same volume, which is d
   await startDatabaseRestore();
   const { uid } = findClaim()?.metadata ?? expect.fail("there is no claim");
   await killJob();
+  await schedulePod();
   expect(findClaim()?.metadata).toMatchObject({
     uid,
     ownerReferences: [{ uid: harness.jobs()[0].metadata.uid }],
   });
   expect(harness.events("RestoreWarning")).toEqual([expect.stringContaining("The Job was interrupted")]);
-  harness.startJobs();
   harness.finishJob(JOB, SUCCESSFUL_BACKUP_RESULT);
   await harness.reconcile();
   expect(findClaim()).toBeUndefined();
@@ -100,10 +105,21 @@ test("a successor that no node can run with that volume starts again on a new on
 
 test("deleting the Job starts the restore again, once its volume is gone", async () => {
   await startDatabaseRestore();
+  await schedulePod();
   await harness.kube.delete({ apiVersion: "batch/v1", kind: "Job", namespace: "retail", name: JOB });
-  await harness.reconcile();
+  // No watch reports that the volume is gone.
+  expect(await harness.reconcile()).toEqual({ requeueAfterMs: 1_000 });
   expect(harness.describeRestore("back")).toContain(`Waiting for volume ${JOB}-scratch of the previous Job`);
   harness.kube.collectGarbage();
   await harness.reconcile();
   expect(harness.jobs()).toHaveLength(1);
+});
+
+test("leaves the claim unchanged while the scheduler updates it", async () => {
+  await startDatabaseRestore();
+  const before = structuredClone(findClaim());
+  harness.startJobs({ phase: "Pending" });
+  await harness.reconcile();
+  expect(findClaim()).toEqual(before);
+  expect(before?.metadata.ownerReferences).toMatchObject([{ kind: "MySQLRestore" }]);
 });

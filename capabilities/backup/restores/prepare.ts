@@ -52,7 +52,13 @@ import { appendRemedy, isPodSchedulable } from "../jobs/podBlockers";
 import { listRestoredNames } from "../../../api/plan/restoreScope";
 import type { Pod } from "../../../lib/kube/objects";
 import { classifyJobFailure, describeInterruption, MAX_INTERRUPTIONS } from "../jobs/interruption";
-import { getScratchClaimRef, isClaimDoomed, readScratchClaim, setScratchClaimOwner } from "./scratchClaim";
+import {
+  getScratchClaimRef,
+  isClaimDoomed,
+  passScratchClaimToJob,
+  readScratchClaim,
+  setScratchClaimOwner,
+} from "./scratchClaim";
 import { findVolumeNodeConflict } from "./volumeNodeConflict";
 
 /** Allows for a node that reboots, or for an autoscaler to add one in the volume's zone. */
@@ -60,7 +66,7 @@ const SCRATCH_SCHEDULING_TIMEOUT_MS = 180_000;
 
 /** `waitsFor` and `message` are for display only. */
 export type RestorePreparationState =
-  | { readonly kind: "waiting"; readonly waitsFor: string }
+  | { readonly kind: "waiting"; readonly waitsFor: string; readonly isForVolumeDeletion?: true }
   | {
       readonly kind: "running";
       readonly message: string;
@@ -144,9 +150,8 @@ export async function prepareRestoredData(
     : formatStoreUrl(source.resolvedStore.location, source.path);
   const job = await readJob(kube, jobRef);
   if (!job) {
-    const waitsFor = await startJob(context, jobRef, () => createJob(context, restore, { source, jobRef }));
-    if (waitsFor !== undefined) return { kind: "waiting", waitsFor };
-    return { kind: "running", message: `Restoring ${location}.`, isReplaying: false };
+    const waiting = await startJob(context, jobRef, () => createJob(context, restore, { source, jobRef }));
+    return waiting ?? { kind: "running", message: `Restoring ${location}.`, isReplaying: false };
   }
   const observed = await observeJob<JobResult>(kube, job, { jobRef: input, now: context.now });
   return (
@@ -155,16 +160,22 @@ export async function prepareRestoredData(
   );
 }
 
-/** @returns a `waitsFor` phrase if the Job cannot be created yet */
+/** @returns undefined once the Job is created */
 async function startJob(
   { kube }: ReconcileContext,
   jobRef: RestoreJobRequest["jobRef"],
   create: () => Promise<void>,
-): Promise<string | undefined> {
+): Promise<RestorePreparationState | undefined> {
   const [claim, { name }] = [await readScratchClaim(kube, jobRef), getScratchClaimRef(jobRef)];
-  if (claim && isClaimDoomed(claim)) return `volume ${name} of the previous Job to be deleted`;
+  if (claim && isClaimDoomed(claim))
+    return {
+      kind: "waiting",
+      waitsFor: `volume ${name} of the previous Job to be deleted`,
+      isForVolumeDeletion: true,
+    };
   const refusal = await catchJobRejection(create);
-  return refusal?.includes(name) ? appendRemedy(refusal) : refusal;
+  if (refusal === undefined) return undefined;
+  return { kind: "waiting", waitsFor: refusal.includes(name) ? appendRemedy(refusal) : refusal };
 }
 
 /** @returns undefined unless the Job was stopped from outside, or cannot reach the volume of its predecessor */
@@ -236,6 +247,8 @@ async function monitorJob(
     const { restoredTo, dataAt, begunAt, warnings, isSwappedIn } = jobState.result;
     return { kind: "done", restoredTo: restoredTo ?? dataAt ?? begunAt, warnings, isSwappedIn };
   }
+  if (jobState.kind === "waiting" || !jobState.progress)
+    await passScratchClaimToJob(kube, job, findPodOwnedByJob(job, pods));
   if (jobState.kind === "running") {
     if (!jobState.progress) await grantProgressReporting(kube, job, { input, pods });
     await extendJobDeadline(context, job, jobState);

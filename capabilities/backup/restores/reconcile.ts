@@ -108,19 +108,22 @@ export async function reconcileRestores(
   const inPlaceRestore = { name: first.metadata.name, isSwapping: false, conclusion: getConclusion(first) };
   const turn = findWait({ ...context, observed: { inPlaceRestore } }, "nextRestore") ?? "";
   for (const restore of open) if (restore !== first) await recordRestoreWait(store, restore, turn);
-  const swapObservation: SwapObservation = {};
-  await advanceRestore({ context, store, dependencies, swapObservation }, first);
-  return swapObservation;
+  const observation: RestoreObservation = {};
+  await advanceRestore({ context, store, dependencies, observation }, first);
+  return observation;
 }
 
-/** Set when this reconcile closes the cluster, so that later reconcilers, such as backups, start nothing. */
-type SwapObservation = { inPlaceRestore?: ObservedClusterState["inPlaceRestore"] };
+interface RestoreObservation {
+  /** Set when this reconcile closes the cluster, so that later reconcilers, such as backups, start nothing. */
+  inPlaceRestore?: ObservedClusterState["inPlaceRestore"];
+  restoreAwaitsVolumeDeletion?: true;
+}
 
 interface RestoreContext {
   readonly context: ReconcileContext;
   readonly store: RestoreRecordStore;
   readonly dependencies: RestoreReconcilerDependencies;
-  readonly swapObservation?: SwapObservation;
+  readonly observation?: RestoreObservation;
 }
 
 /** A valid restore whose MySQLBackup does not exist stays out of the queue, so that a mistyped name delays nothing. */
@@ -285,9 +288,9 @@ async function executeSwapStep(
   }
 }
 
-function observeClosure({ swapObservation }: RestoreContext, { metadata, status }: MySQLRestore): void {
-  if (swapObservation)
-    swapObservation.inPlaceRestore = {
+function observeClosure({ observation }: RestoreContext, { metadata, status }: MySQLRestore): void {
+  if (observation)
+    observation.inPlaceRestore = {
       name: metadata.name,
       isSwapping: true,
       preRestoreDataOn: status?.instance,

@@ -47,8 +47,7 @@ export const createDataSwapReconciler = (dependencies: RestoreReconcilerDependen
     if (store === undefined) return {};
     const restore = (await readOpenRecords(store)).find(isRestoreInProgress);
     if (!restore) return {};
-    const { instance, swap, restoredTo, scratchSize, fullBecause } = restore.status ?? {};
-    const hasReplacedJob = restoredTo === undefined && (scratchSize ?? fullBecause) !== undefined;
+    const { instance, swap } = restore.status ?? {};
     const isSwapping = restore.status?.phase === "Swapping";
     const follows = restore.spec.followed === true && { isFromSource: true as const };
     const kept = instance !== undefined && { preRestoreDataOn: instance };
@@ -61,7 +60,6 @@ export const createDataSwapReconciler = (dependencies: RestoreReconcilerDependen
         conclusion: getConclusion(restore),
         ...kept,
         ...follows,
-        ...(hasReplacedJob && { hasReplacedJob }),
       },
     };
   },
@@ -77,8 +75,8 @@ export const createRestoreReconciler = (dependencies: RestoreReconcilerDependenc
   reconcile: (context) => reconcileRestores(context, dependencies),
   conditions: buildHeldEventsConditions,
   status: (facts) => ({ heldEvents: buildHeldEventsStatus(facts) }),
-  requeueAfterMs: (_, { inPlaceRestore }) =>
-    inPlaceRestore?.isSwapping || inPlaceRestore?.hasReplacedJob ? REQUEUE_BUSY_MS : undefined,
+  requeueAfterMs: (_, { inPlaceRestore, restoreAwaitsVolumeDeletion }) =>
+    inPlaceRestore?.isSwapping || restoreAwaitsVolumeDeletion ? REQUEUE_BUSY_MS : undefined,
   onSuspended: (suspended, controller) => handleSuspendedCluster(dependencies, suspended, controller),
 });
 

@@ -4,10 +4,11 @@
  */
 import type { V1PersistentVolumeClaim, V1Volume } from "@kubernetes/client-node";
 import { LABEL, MANAGER_NAME } from "../../../api/kinds/labels";
-import type { KubeObjectRef, OwnerReference, TypedKubeObject } from "../../../lib/kube/objects";
+import type { KubeObjectRef, OwnerReference, Pod, TypedKubeObject } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";
 import { PVC_TYPE } from "../../core/cluster/objects";
-import type { BackupJobInput } from "../jobs/jobs";
+import type { BackupJobInput, Job } from "../jobs/jobs";
+import { findScheduledCondition } from "../jobs/podBlockers";
 
 type JobRef = Pick<BackupJobInput, "name" | "namespace">;
 type Claim = TypedKubeObject<V1PersistentVolumeClaim>;
@@ -45,12 +46,26 @@ export async function ensureScratchClaim(
   return { name: volumeName, persistentVolumeClaim: { claimName: name } };
 }
 
+/**
+ * Waits until the scheduler has dealt with the pod. It updates the claim itself, and a conflict would delay the
+ * pod by a second or more.
+ */
+export async function passScratchClaimToJob(
+  kube: Pick<KubeClient, "get" | "patch">,
+  { apiVersion, kind, metadata: { name, namespace = "", uid = "" } }: Job,
+  pod: Pod | undefined,
+): Promise<void> {
+  if (pod && findScheduledCondition(pod))
+    await setScratchClaimOwner(kube, { name, namespace }, { apiVersion, kind, name, uid });
+}
+
 /** Does nothing if the Job has no such claim. */
 export async function setScratchClaimOwner(
   kube: Pick<KubeClient, "get" | "patch">,
   job: JobRef,
   owner: OwnerReference,
 ): Promise<void> {
-  if (await readScratchClaim(kube, job))
+  const claim = await readScratchClaim(kube, job);
+  if (claim && claim.metadata.ownerReferences?.[0]?.uid !== owner.uid)
     await kube.patch(getScratchClaimRef(job), { metadata: { ownerReferences: [owner] } });
 }

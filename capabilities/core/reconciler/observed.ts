@@ -85,14 +85,14 @@ export interface ObservedClusterState {
   readonly claimProblem: string;
   /** Why StatefulSets keep their previous pod template, by instance name in restart order. */
   readonly templateHolds: ReadonlyMap<string, PreflightHold>;
+  /** A restore's next Job starts once its predecessor's volume is deleted. No watch reports that. */
+  readonly restoreAwaitsVolumeDeletion: true;
   /** An in-place restore that has not been concluded. */
   readonly inPlaceRestore: {
     /** The name of the MySQLRestore. */
     readonly name: string;
     /** The data is being swapped. Until that finishes, there may be no primary and no pod restarts. */
     readonly isSwapping: boolean;
-    /** The Job is a second attempt, which starts once its predecessor's volume is deleted. No watch reports that. */
-    readonly hasReplacedJob?: true;
     /** The instance whose volume holds, or will hold, the pre-restore data. */
     readonly preRestoreDataOn?: string;
     /** The user's decision. Set only in phase AwaitingConclusion. */

@@ -119,7 +119,7 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
   restores: {
     after: ["operations"],
     reads: ["credentials", "instances", "inPlaceRestore", "operation"],
-    writes: ["inPlaceRestore"],
+    writes: ["inPlaceRestore", "restoreAwaitsVolumeDeletion"],
   },
   backups: { after: ["restores"], reads: ["instances", "inPlaceRestore"], writes: ["backups"] },
   archive: { after: ["backups"], reads: ["instances"], writes: ["archive"] },

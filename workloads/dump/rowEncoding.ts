@@ -1,13 +1,13 @@
 /**
  * Turns rows of MySQL's text protocol into batches to load. This code sees every byte of a
- * migration, so it works on the received buffers and allocates nothing for each row.
+ * migration or a restored table, so it works on the received buffers and allocates nothing for each row.
  */
 import type { RowPacket } from "../../lib/mysqlProtocol/mysql2Client";
-import type { FieldFormat } from "../dump/rowFields";
-import { findFieldEnd, findValueStart, NULL_MARKER } from "../dump/tableChecksum";
+import type { FieldFormat } from "./rowFields";
+import { findFieldEnd, findValueStart, NULL_MARKER } from "./tableChecksum";
 
 /** Parsing an INSERT takes many times its size in memory. The last row may exceed this size. */
-const BATCH_BYTES = 256 * 1_024;
+const DEFAULT_BATCH_BYTES = 256 * 1_024;
 
 const TAB = 0x09;
 const NEWLINE = 0x0a;
@@ -68,10 +68,11 @@ export class RowBatchBuilder {
   constructor(
     private readonly syntax: RowSyntax,
     private readonly formats: readonly FieldFormat[],
+    private readonly batchBytes = DEFAULT_BATCH_BYTES,
   ) {}
 
   get isFull(): boolean {
-    return this.length >= BATCH_BYTES;
+    return this.length >= this.batchBytes;
   }
 
   /** @throws Error for a value that the server could not format */
@@ -123,7 +124,7 @@ export class RowBatchBuilder {
 
   private reserve(bytes: number): Buffer {
     if (this.length + bytes <= this.batch.length) return this.batch;
-    const larger = Buffer.allocUnsafe(Math.max(this.length, BATCH_BYTES) + bytes + BATCH_BYTES / 8);
+    const larger = Buffer.allocUnsafe(Math.max(this.length, this.batchBytes) + bytes + this.batchBytes / 8);
     this.batch.copy(larger, 0, 0, this.length);
     return (this.batch = larger);
   }
