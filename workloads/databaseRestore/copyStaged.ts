@@ -9,8 +9,8 @@ import { streamDatabaseDump } from "../dump/read";
 import type { DataFinding } from "../job/differences";
 import type { JobMysqld } from "../job/mysqld";
 import type { JobProgressTracker } from "../job/progress";
-import type { ByteRateLimiter } from "../job/rateLimiter";
-import { copyRowsToPrimary, type CopiedTable } from "./copyRows";
+import { throttleStream, type ByteRateLimiter } from "../job/rateLimiter";
+import { copyRowsToPrimary, fitsRowsInMemory, type CopiedTable } from "./copyRows";
 import { connectWithRetries, withPrimarySession, type PrimaryLogin } from "./primary";
 
 interface StagedCopy {
@@ -30,7 +30,9 @@ export async function copyStagedDatabases(
   const { signal, clients } = address;
   const liveNames = new Map(names.map((name) => [buildStagingDatabaseName(id, "restored", name), name]));
   const staged = [...liveNames.keys()];
-  const serverSettings = await withPrimarySession(address, readServerRowSettings);
+  const [serverSettings, [limit]] = await withPrimarySession(address, (query) =>
+    Promise.all([readServerRowSettings(query), query("SELECT @@max_allowed_packet bytes")]),
+  );
   const source = { server, signal, clients, primaryZone: serverSettings.timeZone };
   const ended = new AbortController();
   const expected = readSourceChecksums(server, staged, {
@@ -38,15 +40,16 @@ export async function copyStagedDatabases(
     signal: AbortSignal.any([signal, ended.signal]),
   });
   expected.catch(() => undefined); // It is awaited after the load.
-  // The dump only creates the tables. Staged tables have no triggers, so their rows can follow all definitions.
+  // Staged tables have no triggers, so their rows can follow the dump. Only very long rows are streamed in it.
   const deferred: CopiedTable[] = [];
-  const deferRows = (table: CopiedTable): Buffer => {
+  const deferRows = (table: CopiedTable): Buffer | undefined => {
+    if (!fitsRowsInMemory(table, Number(limit?.["bytes"]))) return undefined;
     deferred.push(table);
     return Buffer.alloc(0);
   };
   try {
     const loaded = await loadTables({
-      read: () => streamDatabaseDump(source, staged, "rows", deferRows),
+      read: () => throttleStream(streamDatabaseDump(source, staged, "rows", deferRows), throttle, progress),
       async load(statements) {
         deferred.length = 0;
         await loadSqlStream(address, statements);

@@ -16,8 +16,11 @@ const CONNECT_TIMEOUT_MS = 10_000;
 const PRIMARY_WAIT_MS = 300_000;
 /** The first attempts follow each other closely, because a new account or primary is usually about to be ready. */
 const RETRY_BACKOFF = { initialMs: 50, maxMs: 1_000 };
-/** Cannot connect, server has gone away, lost connection, shutdown, read-only, offline, connection killed. */
-const FAILOVER_ERROR_NUMBERS = [2002, 2003, 2006, 2013, 1053, 1290, 1836, 3032, 1927];
+/**
+ * Cannot connect, server has gone away, lost connection, shutdown, read-only, offline, connection killed, and
+ * ProxySQL has found no server.
+ */
+const FAILOVER_ERROR_NUMBERS = [2002, 2003, 2006, 2013, 1053, 1290, 1836, 3032, 1927, 9001];
 
 export type PrimaryLogin = Extract<MysqlClientConfig, { readonly host: string }>;
 

@@ -247,8 +247,7 @@ async function monitorJob(
     const { restoredTo, dataAt, begunAt, warnings, isSwappedIn } = jobState.result;
     return { kind: "done", restoredTo: restoredTo ?? dataAt ?? begunAt, warnings, isSwappedIn };
   }
-  if (jobState.kind === "waiting" || !jobState.progress)
-    await passScratchClaimToJob(kube, job, findPodOwnedByJob(job, pods));
+  await passScratchClaimToJob(kube, job, findPodOwnedByJob(job, pods));
   if (jobState.kind === "running") {
     if (!jobState.progress) await grantProgressReporting(kube, job, { input, pods });
     await extendJobDeadline(context, job, jobState);
@@ -267,7 +266,7 @@ async function monitorJob(
   return { kind: "running", message, isReplaying: false, ...blocked };
 }
 
-/** Also deletes the Job's temporary volume, which has another owner between two Jobs. */
+/** Also deletes the Job's temporary volume, which has another owner until the Job's pod is scheduled. */
 export async function removeRestoreJob(
   { kube, namespace }: Pick<ReconcileContext, "kube" | "namespace">,
   restore: MySQLRestore,
