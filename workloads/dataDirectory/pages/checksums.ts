@@ -7,13 +7,18 @@ const NO_CHECKSUM = 0xdeadbeef;
 
 export type PageChecksumResult = "valid" | "invalid" | "absent";
 
-/** Eight tables of 256 entries, so that one iteration consumes eight bytes. */
-const CRC_TABLES = new Int32Array(8 * 256).map((_, index) => {
+/** Sixteen tables of 256 entries, so that one iteration consumes sixteen bytes. */
+const CRC_TABLES = new Int32Array(16 * 256).map((_, index) => {
   let crc = index & 0xff;
   for (let bit = 0; bit < 8 * (1 + (index >> 8)); bit += 1) crc = (crc >>> 1) ^ (crc & 1 ? 0x82f63b78 : 0);
   return crc;
 });
 const lookUp = (table: number, byte: number): number => CRC_TABLES[table * 256 + (byte & 0xff)] as number;
+const lookUpWord = (table: number, word: number): number =>
+  lookUp(table + 3, word) ^
+  lookUp(table + 2, word >> 8) ^
+  lookUp(table + 1, word >> 16) ^
+  lookUp(table, word >> 24);
 
 /** CRC-32C. The crc32 of Node.js uses another polynomial. */
 export function crc32c(bytes: Buffer): number {
@@ -21,12 +26,12 @@ export function crc32c(bytes: Buffer): number {
   const { length } = bytes;
   let crc = -1;
   let at = 0;
-  for (; at + 8 <= length; at += 8) {
-    const low = crc ^ view.getInt32(at, true);
-    const high = view.getInt32(at + 4, true);
-    crc = lookUp(7, low) ^ lookUp(6, low >> 8) ^ lookUp(5, low >> 16) ^ lookUp(4, low >> 24);
-    crc ^= lookUp(3, high) ^ lookUp(2, high >> 8) ^ lookUp(1, high >> 16) ^ lookUp(0, high >> 24);
-  }
+  for (; at + 16 <= length; at += 16)
+    crc =
+      lookUpWord(8, view.getInt32(at + 4, true)) ^
+      lookUpWord(4, view.getInt32(at + 8, true)) ^
+      lookUpWord(0, view.getInt32(at + 12, true)) ^
+      lookUpWord(12, crc ^ view.getInt32(at, true));
   for (; at < length; at += 1) crc = (crc >>> 8) ^ lookUp(0, crc ^ view.getUint8(at));
   return ~crc >>> 0;
 }

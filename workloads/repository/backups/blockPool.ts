@@ -14,7 +14,8 @@ const lent = new WeakSet<ArrayBufferLike>();
 /** The block's content is undefined. */
 export function allocateBlock(bytes: number): Buffer {
   if (bytes < MIN_SHARED_BYTES) return Buffer.allocUnsafe(bytes);
-  const memory = spare.pop() ?? new SharedArrayBuffer(BLOCK_BYTES);
+  // V8 maps a growable buffer to pages of its own, so it has the alignment that direct I/O needs.
+  const memory = spare.pop() ?? new SharedArrayBuffer(BLOCK_BYTES, { maxByteLength: BLOCK_BYTES });
   lent.add(memory);
   return Buffer.from(memory, 0, bytes);
 }

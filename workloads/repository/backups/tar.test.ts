@@ -1,6 +1,11 @@
+import { randomBytes } from "node:crypto";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { packDataDirectory } from "./tar";
+import { createTemporaryDirectory } from "../../../test/kit/temporaryDirectory";
+import { BLOCK_BYTES } from "./blockPool";
+import { createDataFileReader, packDataDirectory } from "./tar";
 
 const CHUNK = Buffer.alloc(2 ** 20);
 const ENTRIES = [{ name: "orders.ibd", bytes: 8 * CHUNK.length, isDirectory: false }];
@@ -23,3 +28,16 @@ test("a read that fails in the middle of a file only rejects the stream", async 
   await expect(Array.fromAsync(stream)).rejects.toThrow("the disk is broken");
   await setImmediate();
 });
+
+test.each([BLOCK_BYTES - 1, BLOCK_BYTES, 2 * BLOCK_BYTES + 1])(
+  "reads a file of %d bytes, and rejects it if it has shrunk",
+  async (bytes) => {
+    const [directory, content] = [createTemporaryDirectory(), randomBytes(bytes)];
+    const read = () =>
+      Array.fromAsync(createDataFileReader(directory)({ name: "a.ibd", bytes, isDirectory: false }));
+    writeFileSync(join(directory, "a.ibd"), content);
+    expect(Buffer.concat(await read()).equals(content)).toBe(true);
+    writeFileSync(join(directory, "a.ibd"), content.subarray(2));
+    await expect(read()).rejects.toThrow("the size of a.ibd changed");
+  },
+);

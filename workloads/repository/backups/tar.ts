@@ -1,6 +1,6 @@
 /** Packs a data directory into a tar stream and unpacks it. */
 import { once } from "node:events";
-import { mkdir, open, readdir, stat } from "node:fs/promises";
+import { constants, mkdir, open, readdir, stat } from "node:fs/promises";
 import { dirname, join, normalize } from "node:path";
 import { extract, pack, type Header } from "tar-stream";
 import { readAll, writeFileWithBackgroundSync } from "../../store/syncedFile";
@@ -49,20 +49,34 @@ export interface StreamPiece {
  */
 export type DataFileReader = (entry: DataDirectoryEntry) => AsyncIterable<Buffer>;
 
+/**
+ * Whole blocks bypass the page cache where the file system allows it. Filling the cache and copying from it would
+ * take a sixth of an upload's CPU time, and would displace the cached files of other pods.
+ */
 export const createDataFileReader = (directory: string): DataFileReader =>
   async function* ({ name, bytes }) {
-    const file = await open(join(directory, name));
+    const path = join(directory, name);
+    const file = await open(path);
+    const direct =
+      bytes < BLOCK_BYTES
+        ? undefined
+        : await open(path, constants.O_RDONLY | constants.O_DIRECT).catch(() => undefined);
     const createSizeError = (): Error =>
       new Error(`the size of ${name} changed from ${bytes} bytes during the backup. Take it again`);
     try {
       for (let position = 0; position < bytes; position += BLOCK_BYTES) {
         const block = allocateBlock(Math.min(BLOCK_BYTES, bytes - position));
-        if (!(await readAll(file, block, position))) throw createSizeError();
+        const isRead =
+          direct &&
+          block.length === BLOCK_BYTES &&
+          (await readAll(direct, block, position).catch(() => false));
+        // Some file systems refuse direct I/O only at the read. Any other error occurs again here.
+        if (!isRead && !(await readAll(file, block, position))) throw createSizeError();
         yield block;
       }
       if ((await file.stat()).size !== bytes) throw createSizeError();
     } finally {
-      await file.close();
+      await Promise.all([file.close(), direct?.close()]);
     }
   };
 
