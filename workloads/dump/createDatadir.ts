@@ -90,11 +90,20 @@ export async function createDatadirFromSql(
 /** Initialises `datadir` and runs a server on it for the duration of `work`. */
 export async function withEmptyServer<T>(
   datadir: string,
-  { mysqld, options, initStatements = [] }: EmptyServerOptions,
+  serverOptions: EmptyServerOptions,
+  work: (server: JobMysqld) => Promise<T>,
+): Promise<T> {
+  await initialiseEmptyDatadir(datadir, serverOptions);
+  return withInitialisedServer(datadir, serverOptions, work);
+}
+
+/** Runs a server on the result of `initialiseEmptyDatadir` for the duration of `work`. */
+export async function withInitialisedServer<T>(
+  datadir: string,
+  { mysqld, options }: EmptyServerOptions,
   work: (server: JobMysqld) => Promise<T>,
 ): Promise<T> {
   const asLoader = { ...mysqld, account: { user: SQL_LOADER_ACCOUNT, password: "" } };
-  await initialise(asLoader, datadir, { options, initStatements });
   const server = await JobMysqld.start(asLoader, datadir, {
     ...options,
     ...BULK_LOAD_OPTIONS,
@@ -136,13 +145,9 @@ function buildMemoryOptions(): JobMysqldOptions {
 /**
  * Creates the initial contents of every cluster, except for the agents' accounts, which the agents create.
  */
-async function initialise(
-  mysqld: JobMysqldConfig,
+export async function initialiseEmptyDatadir(
   datadir: string,
-  {
-    options,
-    initStatements,
-  }: { readonly options: JobMysqldOptions; readonly initStatements: readonly string[] },
+  { mysqld, options, initStatements = [] }: EmptyServerOptions,
 ): Promise<void> {
   const statements = [
     ...CREATE_INTERNAL_TABLES,

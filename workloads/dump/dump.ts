@@ -24,7 +24,12 @@ import { readSourceChecksums } from "./checksums";
 import { selectDatabases, DATABASE_SIZES_QUERY, filterUserDatabases, ignoresNameCase } from "./databases";
 import { reviewRestoredEvents } from "../dataDirectory/restoredEvents";
 import { restoreEventStatuses } from "./events";
-import { compressSchemaScript, verifyDumpSchema, type CompressedSchemaScript } from "./verifySchema";
+import {
+  compressSchemaScript,
+  decompressSchemaScript,
+  dumpAndVerifySchema,
+  type CompressedSchemaScript,
+} from "./verifySchema";
 import {
   LARGE_TABLE_BYTES,
   ParallelSectionWriter,
@@ -57,30 +62,19 @@ export async function readDumpManifest(
 async function copyAndDump(work: BackupAttempt<DumpJobConfig>): Promise<DumpManifest> {
   const { config, dependencies, datadir } = work;
   const { mysqld, begunAt, dataAt, version, options, dataOptions } = await cloneBackupSource(work);
-  const {
-    gtids,
-    schemaScripts,
-    files,
-    administrators,
-    owners,
-    lostDefiners,
-    dualPasswordAccounts,
-    checksums,
-  } = await dumpCopy(work, {
-    mysqld,
-    options: dataOptions,
-  });
-  dependencies.progress.startPhase("checking");
-  const { scratch: scratchFolder, clients } = config;
-  await rm(datadir, { recursive: true, force: true });
-  await verifyDumpSchema(schemaScripts, {
-    mysqld,
-    options: dataOptions,
-    scratchFolder,
-    lostDefiners,
-    clients,
-    signal: dependencies.signal,
-  });
+  const dump = async () => {
+    const contents = await dumpCopy(work, { mysqld, options: dataOptions });
+    dependencies.progress.startPhase("checking");
+    await rm(datadir, { recursive: true, force: true });
+    return contents;
+  };
+  const { gtids, files, administrators, owners, lostDefiners, dualPasswordAccounts, checksums } =
+    await dumpAndVerifySchema(dump, {
+      mysqld,
+      options: dataOptions,
+      scratchFolder: config.scratch,
+      clients: config.clients,
+    });
   const parts = files.flatMap((file) => file.sections.flat());
   const manifest: DumpManifest = {
     format: 2,
@@ -180,9 +174,11 @@ async function storeFiles(server: JobMysqld, work: DumpUpload): Promise<DumpCont
   dependencies.progress.startPhase("storing", total);
   const files: StoredDumpFile[] = [];
   const schemaScripts: CompressedSchemaScript[] = [];
-  const store = async ({ identity, readWithoutRows, read = readWithoutRows }: PendingFile): Promise<void> => {
-    files.push(await storeFile(identity, read(), work));
-    schemaScripts.push(await compressSchemaScript(identity, readWithoutRows()));
+  const store = async ({ identity, readWithoutRows, read }: PendingFile): Promise<void> => {
+    const script = await compressSchemaScript(identity, readWithoutRows());
+    schemaScripts.push(script);
+    // A file without rows is read from the server only once.
+    files.push(await storeFile(identity, read?.() ?? decompressSchemaScript(script), work));
   };
   const names = selected.map(({ name }) => name);
   const largeTables = await server.query(LARGE_TABLES_QUERY);

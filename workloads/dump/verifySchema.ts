@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { rm } from "node:fs/promises";
 import { Readable } from "node:stream";
 import type { DumpFile, DumpManifest } from "../../api/wire/backups";
+import { POD_ENV } from "../../api/wire/paths";
 import { describeDumpFile } from "../repository/catalog/dump";
 import type { JobMysqldOptions, JobMysqldConfig } from "../job/mysqld";
 import { compressZstdStream, createZstdDecompressor } from "../../utils/zstd";
@@ -13,7 +14,7 @@ import type { MysqlClientConfig } from "./client";
 import { splitByteLines } from "../../lib/sqlDump/lines";
 import { StatementRejectedError } from "../../lib/sqlDump/client";
 import { loadSqlStream } from "./load";
-import { SQL_LOADER_ACCOUNT, withEmptyServer } from "./createDatadir";
+import { initialiseEmptyDatadir, SQL_LOADER_ACCOUNT, withInitialisedServer } from "./createDatadir";
 import { LENIENT_SCHEMA_OPTIONS, loadDumpFilesInOrder } from "./restore";
 
 /** Kept compressed, because the definitions of thousands of tables may not fit into the Job's memory. */
@@ -31,54 +32,65 @@ export async function compressSchemaScript(
   return { identity, compressedChunks };
 }
 
-interface VerificationOptions
-  extends Pick<DumpManifest, "lostDefiners">, Pick<MysqlClientConfig, "clients" | "signal"> {
+interface VerificationOptions extends Pick<MysqlClientConfig, "clients"> {
   readonly mysqld: JobMysqldConfig;
   readonly options: JobMysqldOptions;
   /** A folder with a few hundred MiB of space for the temporary server. */
   readonly scratchFolder: string;
 }
 
-/** @throws Error naming the object that MySQL rejects */
-export async function verifyDumpSchema(
-  scripts: readonly CompressedSchemaScript[],
-  verification: VerificationOptions,
-): Promise<void> {
-  const { mysqld, options, scratchFolder, lostDefiners, clients, signal } = verification;
+interface DumpSchema extends Pick<DumpManifest, "lostDefiners"> {
+  readonly schemaScripts: readonly CompressedSchemaScript[];
+}
+
+/** With less memory, the Job runs only one mysqld at a time. */
+const MEMORY_BYTES_FOR_TWO_SERVERS = 2 * 2 ** 30;
+
+/**
+ * Initialises the empty server while `dump` runs, because that takes as long as a small dump.
+ * @throws Error naming the object that MySQL rejects
+ */
+export async function dumpAndVerifySchema<Dump extends DumpSchema>(
+  dump: () => Promise<Dump>,
+  { mysqld, options, scratchFolder, clients }: VerificationOptions,
+): Promise<Dump> {
+  const memoryBytes = Number(process.env[POD_ENV.memory]) || 0;
   const datadir = join(scratchFolder, "proof");
+  const ended = new AbortController();
+  const signal = AbortSignal.any([mysqld.signal, ended.signal]);
+  const empty = { mysqld: { ...mysqld, signal }, options: { ...options, ...LENIENT_SCHEMA_OPTIONS } };
+  await rm(datadir, { recursive: true, force: true });
+  const early =
+    memoryBytes < MEMORY_BYTES_FOR_TWO_SERVERS ? undefined : initialiseEmptyDatadir(datadir, empty);
+  const settled = early?.catch(() => undefined);
   try {
-    await rm(datadir, { recursive: true, force: true });
-    await withEmptyServer(
-      datadir,
-      { mysqld, options: { ...options, ...LENIENT_SCHEMA_OPTIONS } },
-      (server) => {
-        const clientConfig: MysqlClientConfig = {
-          socket: server.socket,
-          user: SQL_LOADER_ACCOUNT,
-          signal,
-          clients,
-        };
-        return loadDumpFilesInOrder(server, lostDefiners, async (...holds) => {
-          for (const script of scripts)
-            if (holds.includes(script.identity.holds)) await loadOne(clientConfig, script);
-        });
-      },
-    );
+    const dumped = await dump();
+    await (early ?? initialiseEmptyDatadir(datadir, empty));
+    await withInitialisedServer(datadir, empty, (server) => {
+      const clientConfig = { socket: server.socket, user: SQL_LOADER_ACCOUNT, signal, clients };
+      return loadDumpFilesInOrder(server, dumped.lostDefiners, async (...holds) => {
+        for (const script of dumped.schemaScripts)
+          if (holds.includes(script.identity.holds)) await loadOne(clientConfig, script);
+      });
+    });
+    return dumped;
   } finally {
+    ended.abort();
+    await settled;
     await rm(datadir, { recursive: true, force: true });
   }
 }
 
-const decompressScript = ({ compressedChunks }: CompressedSchemaScript): AsyncIterable<Buffer> =>
+export const decompressSchemaScript = ({ compressedChunks }: CompressedSchemaScript): AsyncIterable<Buffer> =>
   Readable.from(compressedChunks).pipe(createZstdDecompressor()) as AsyncIterable<Buffer>;
 
 async function loadOne(server: MysqlClientConfig, script: CompressedSchemaScript): Promise<void> {
   try {
-    await loadSqlStream(server, decompressScript(script));
+    await loadSqlStream(server, decompressSchemaScript(script));
   } catch (error) {
     if (!(error instanceof StatementRejectedError)) throw error;
     const object =
-      (await findDumpObjectAtLine(decompressScript(script), error.line ?? 0)) ??
+      (await findDumpObjectAtLine(decompressSchemaScript(script), error.line ?? 0)) ??
       describeDumpFile(script.identity);
     throw new Error(
       `the dump cannot be reloaded, because MySQL rejects its own definition of ${object}: ${error.message}. Change the definition and take another backup`,

@@ -2,13 +2,14 @@
  * The statements used by dumps and single-database restores must reproduce data bit for bit. Covers every
  * MySQL type with seeded values (repeat a run with SEED=…) and definitions that MySQL itself prints lossily.
  */
-import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { POD_ENV } from "../../../../api/wire/paths";
 import { JobMysqld, type JobMysqldConfig } from "../../../../workloads/job/mysqld";
 import { loadSqlStream } from "../../../../workloads/dump/load";
-import { compressSchemaScript, verifyDumpSchema } from "../../../../workloads/dump/verifySchema";
+import { compressSchemaScript, dumpAndVerifySchema } from "../../../../workloads/dump/verifySchema";
 import { streamDatabaseDump, type DumpSourceServer } from "../../../../workloads/dump/read";
 import { writeMysqldWrapperScript } from "../../../kit/backup/backupJob";
 import { prepareMysqlPackage } from "../../../kit/process/mysqlPackage";
@@ -126,25 +127,35 @@ test("a dump preserves four-byte characters in ENUMs, defaults and expressions, 
   await expectRoundTrip("definitions");
 });
 
-test("schema verification names a table whose dumped definition MySQL rejects, and cleans up", async () => {
-  const text =
-    "CREATE DATABASE s;\nUSE `s`;\n-- Table structure for table `odd`\nCREATE TABLE `odd` (e ENUM('a','?') DEFAULT 0xF09F90AC);\n";
-  const streamDump = async function* (): AsyncGenerator<Buffer> {
-    yield Buffer.from(text);
+test.each([1, 2])(
+  "schema verification with %d GiB names a table whose dumped definition MySQL rejects, and cleans up",
+  async (gib) => {
+    const text =
+      "CREATE DATABASE s;\nUSE `s`;\n-- Table structure for table `odd`\nCREATE TABLE `odd` (e ENUM('a','?') DEFAULT 0xF09F90AC);\n";
+    const streamDump = async function* (): AsyncGenerator<Buffer> {
+      yield Buffer.from(text);
+    };
+    const scripts = [await compressSchemaScript({ holds: "structure" }, streamDump())];
+    const scratchFolder = mkdtempSync(join(directory, "scratch-"));
+    vi.stubEnv(POD_ENV.memory, String(gib * 2 ** 30));
+    const dump = async () => ({ schemaScripts: scripts, lostDefiners: [] });
+    const verification = dumpAndVerifySchema(dump, { mysqld, options: {}, scratchFolder, clients });
+    await expect(verification).rejects.toThrow(
+      /^the dump cannot be reloaded, because MySQL rejects its own definition of table s\.odd: ERROR 1067 /,
+    );
+    expect(readdirSync(scratchFolder)).toEqual([]);
+  },
+);
+
+test("a failed dump stops the server that was being initialised for its verification", async () => {
+  const scratchFolder = mkdtempSync(join(directory, "scratch-"));
+  vi.stubEnv(POD_ENV.memory, String(2 * 2 ** 30));
+  const dump = async () => {
+    await vi.waitUntil(() => readdirSync(scratchFolder).length > 0);
+    throw new Error("the store is full");
   };
-  const scripts = [await compressSchemaScript({ holds: "structure" }, streamDump())];
-  const scratchFolder = join(directory, "scratch");
-  mkdirSync(scratchFolder);
-  const verification = verifyDumpSchema(scripts, {
-    mysqld,
-    options: {},
-    scratchFolder,
-    lostDefiners: [],
-    clients,
-    signal,
-  });
-  await expect(verification).rejects.toThrow(
-    /^the dump cannot be reloaded, because MySQL rejects its own definition of table s\.odd: ERROR 1067 /,
+  await expect(dumpAndVerifySchema(dump, { mysqld, options: {}, scratchFolder, clients })).rejects.toThrow(
+    "the store is full",
   );
   expect(readdirSync(scratchFolder)).toEqual([]);
 });
