@@ -1,13 +1,15 @@
-import { LABEL } from "../../api/kinds/labels";
+import { ANNOTATION, LABEL } from "../../api/kinds/labels";
 import { MYSQLUSER_KIND } from "../../api/kinds/mysqluser";
 import { getClusterKeyForObject } from "../../lib/kube/watchEvents";
 import { databaseAdmission, validateDatabase } from "../../webhooks/mysqldatabase/admission";
 import { userAdmission, validateUser } from "../../webhooks/mysqluser/admission";
 import { withWithdrawalMark } from "../../webhooks/mysqluser/withdrawal";
 import type { CapabilityDefinition } from "../capability";
+import { getRecordClusterKey } from "../core/records/openRecords";
 import { credentialsReconciler } from "./credentials/reconciler";
 import { AccountController } from "./users/accountController";
 import { createAccountAccessReconciler } from "./users/reconciler";
+import type { AccountResource } from "./users/resources";
 import { watchOwned, type Watch } from "../watching";
 
 export const accountsCapability: CapabilityDefinition = {
@@ -39,6 +41,9 @@ export const accountsCapability: CapabilityDefinition = {
             // Restores, schema checks and monitoring wait for MySQLUsers that have the cluster's label.
             if (object.kind === MYSQLUSER_KIND && object.metadata.labels?.[LABEL.cluster] !== undefined)
               enqueueCluster(getClusterKeyForObject(object));
+            // A rotate operation waits for the MySQLUsers that it has annotated.
+            else if (object.metadata.annotations?.[ANNOTATION.rotate] !== undefined)
+              enqueueCluster(getRecordClusterKey(object as AccountResource));
           },
           onDeleted: (object) => accounts.onDeleted(object),
         })),

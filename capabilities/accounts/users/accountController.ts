@@ -20,6 +20,7 @@ import type { KubeObject } from "../../../lib/kube/objects";
 import { KubeError, type KubeClient, type KubeListQuery } from "../../../lib/kube/port";
 import { trimToObjectIdentity, withoutThirdPartyMetadata } from "../../../lib/kube/trim";
 import { createStatusUpdateFilter } from "../../../lib/kube/watchEvents";
+import { REQUEUE_SOON_MS } from "../../core/reconciler/requeueDelays";
 import { getRecordClusterKey } from "../../core/records/openRecords";
 import { WorkQueue, type ReconcileResult } from "../../core/queue/queue";
 import { AccountResourceCache } from "./resourceCache";
@@ -218,6 +219,7 @@ export class AccountController {
     const isReplicated =
       this.clusterRegistry.hasReplicaCluster(key) || replicatesFromRemoteCluster(cluster?.spec ?? {});
     const snapshot = { objects, cluster, access, isReplicated, now: dependencies.now() };
+    let hasNewPassword = false;
     const reconcileDependencies: AccountReconcileDependencies = {
       kube: dependencies.kube,
       agents: dependencies.agents,
@@ -241,14 +243,19 @@ export class AccountController {
           accounts.flatMap(({ login }) => login ?? []),
         );
       },
-      onHashesApplied: (user: UserResource, hashes: readonly string[]) =>
-        void this.appliedHashes.set(getAccountResourceKey(user), new Set(hashes)),
+      onHashesApplied: (user: UserResource, hashes: readonly string[]) => {
+        const before = this.appliedHashes.get(getAccountResourceKey(user));
+        hasNewPassword ||= hashes.some((hash) => before?.has(hash) === false);
+        this.appliedHashes.set(getAccountResourceKey(user), new Set(hashes));
+      },
       onReport: (report: AccountsReport) => this.onReport(key, snapshot, report),
       onStored: (object: AccountResource, over?: string) =>
         this.resources.recordWrite(withoutThirdPartyMetadata(object) as AccountResource, over),
       isNewCorrection: (object: AccountResource, at: string) => this.isNewCorrection(object, at),
     };
-    return reconcileClusterAccounts(reconcileDependencies, snapshot);
+    const result = await reconcileClusterAccounts(reconcileDependencies, snapshot);
+    // A rotation can publish its password as soon as MySQL accepts it.
+    return result && hasNewPassword ? { requeueAfterMs: REQUEUE_SOON_MS } : result;
   }
 
   private isNewRemoval(user: UserResource): boolean {

@@ -16,6 +16,13 @@ describe("password rotation", () => {
   const isAccepted = (password: string): boolean =>
     harness.getSentHashes().some((hash) => matchesPasswordHash(hash, password));
 
+  test("continues without waiting for a poll once MySQL accepts the next password", async () => {
+    harness.applyUser("api", { rotate: "24h" });
+    await harness.reconcile();
+    harness.now = new Date("2026-11-22T12:00:00Z");
+    expect(await harness.controller.reconcile("retail/shop")).toEqual({ requeueAfterMs: 100 });
+  });
+
   test.each<{ what: string; due: () => void }>([
     { what: "by age", due: () => void (harness.now = new Date("2026-11-22T12:00:00Z")) },
     {
