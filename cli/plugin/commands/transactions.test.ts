@@ -226,7 +226,7 @@ describe("when a pod cannot be searched", () => {
       err: 'Error from server (Forbidden): pods "shop-2-0" is forbidden\n',
     });
     expect(await run()).toMatchObject({ code: 3, out: "" });
-    expect(cli.executedCommands).toHaveLength(1);
+    expect(cli.executedCommands).toHaveLength(2);
   });
 });
 

@@ -129,7 +129,7 @@ export interface CliHost {
     limitMs?: number,
   ): Promise<CapturedProcessOutput>;
   /** Starts a program, and writes `input` to its standard input. */
-  start(program: string, args: readonly string[], input: string): Promise<StreamingProcess>;
+  start(program: string, args: readonly string[], input: Promise<string>): Promise<StreamingProcess>;
   /** Writes a new file that only its owner can read. Returns false if the file already exists. */
   save(path: string, content: Buffer): Promise<boolean>;
   /** @param onWarning receives admission warnings */

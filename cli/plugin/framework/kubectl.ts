@@ -35,7 +35,7 @@ export const runKubectl = (host: CliHost, args: readonly string[]): Promise<numb
 export const startKubectl = (
   host: CliHost,
   args: readonly string[],
-  input: string,
+  input: Promise<string>,
 ): Promise<StreamingProcess> => explainMissingKubectl(host.start("kubectl", args, input));
 
 /** kubectl's --request-timeout does not apply once an exec session is open. */

@@ -11,7 +11,7 @@ test("the output of a streaming process can be read after the process has exited
   const { lines, ended } = await startStreamingProcess(
     "sh",
     ["-c", "head -n 1; echo two; echo oops >&2; exit 3"],
-    "one\n",
+    Promise.resolve("one\n"),
   );
   // This process starts later and takes longer.
   await captureProcessOutput("sleep", ["0.1"], "");
@@ -21,7 +21,7 @@ test("the output of a streaming process can be read after the process has exited
 });
 
 test("stopping a streaming process closes its standard input", async () => {
-  const process = await startStreamingProcess("cat", [], "");
+  const process = await startStreamingProcess("cat", [], new Promise(() => undefined));
   process.stop();
   expect(await process.lines[Symbol.asyncIterator]().next()).toMatchObject({ done: true });
   expect(await process.ended).toEqual({ code: 0, err: "" });

@@ -60,7 +60,7 @@ const MAX_ERROR_LENGTH = 4_000;
 export async function startStreamingProcess(
   program: string,
   args: readonly string[],
-  input: string,
+  input: Promise<string>,
 ): Promise<StreamingProcess> {
   const child = spawn(program, args, { stdio: "pipe" });
   await once(child, "spawn");
@@ -68,7 +68,8 @@ export async function startStreamingProcess(
   child.stderr.setEncoding("utf8").on("data", (text: string) => {
     err = (err + text).slice(-MAX_ERROR_LENGTH);
   });
-  child.stdin.on("error", () => undefined).write(input);
+  child.stdin.on("error", () => undefined);
+  void input.then((text) => child.stdin.write(text));
   // Node.js discards the unread output of a process that has exited, unless the stream is being consumed.
   child.stdout.on("readable", () => undefined);
   return {

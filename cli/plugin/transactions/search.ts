@@ -20,11 +20,18 @@ const START_LIMIT_MS = 120_000;
 
 type SearchCall = Pick<CommandInvocation, "host" | "globalFlags" | "connect">;
 
+/** A search whose program is starting, and waits for its request. */
+interface LaunchedSearch {
+  readonly source: SearchSource;
+  readonly started: Promise<StreamingProcess>;
+  readonly send: (line: string) => void;
+}
+
 export class ClusterSearch {
   readonly coverage: CombinedCoverage;
   /** Transactions of the requested period may have been left out because of an error. */
   hasFailures = false;
-  private readonly processes: StreamingProcess[] = [];
+  private readonly processes: Promise<StreamingProcess>[] = [];
   private readonly searches: { readonly source: SearchSource; readonly search: RemoteSearch }[] = [];
   private readonly progress: ProgressLine;
   private readonly startedAtMs: number;
@@ -50,7 +57,14 @@ export class ClusterSearch {
    */
   async *run(): AsyncGenerator<FoundTransaction> {
     const { signal } = this.call.host;
-    const stop = (): void => this.processes.forEach((process) => process.stop());
+    const stop = (): void =>
+      this.processes.forEach(
+        (started) =>
+          void started.then(
+            (process) => process.stop(),
+            () => undefined,
+          ),
+      );
     signal.addEventListener("abort", stop);
     try {
       await this.startSources();
@@ -68,9 +82,10 @@ export class ClusterSearch {
 
   private async startSources(): Promise<void> {
     const { first, others } = listMemberSources(this.cluster);
-    for (const source of first) await this.start(source);
+    // Each request depends on the previous answer, but most of the time goes into starting the program.
+    for (const launched of first.map((source) => this.launch(source))) await this.start(launched);
     if (!this.coverage.isComplete()) await this.startArchive();
-    for (const source of others) if (!this.coverage.isComplete()) await this.start(source);
+    for (const source of others) if (!this.coverage.isComplete()) await this.start(this.launch(source));
     if (this.searches.length === 0)
       throw new CliError(
         `no pod of cluster ${this.cluster.metadata.name} could be searched; check the cluster with kubectl porpoise status`,
@@ -87,18 +102,15 @@ export class ClusterSearch {
     const source = findArchiveSource(
       await api.list<Pod>({ apiVersion: "v1", kind: "Pod", namespace, labels }),
     );
-    if (source) return this.start(source);
+    if (source) return this.start(this.launch(source));
     this.hasFailures = true;
     this.warn("cannot search the archive, because the archiver's pod is not running");
   }
 
-  private async start(source: SearchSource): Promise<void> {
+  private launch(source: SearchSource): LaunchedSearch {
     const { host } = this.call;
     host.signal.throwIfAborted();
-    const request: SearchRequest = { filter: this.filter, skip: formatGtidSet(this.coverage.gtids) };
     const args = [
-      "exec",
-      ...(await buildKubectlConnectionFlags(this.call)),
       `--namespace=${this.cluster.metadata.namespace}`,
       "--stdin",
       source.pod,
@@ -106,9 +118,21 @@ export class ClusterSearch {
       "--",
       ...source.command,
     ];
+    const { promise: input, resolve: send } = Promise.withResolvers<string>();
+    const started = buildKubectlConnectionFlags(this.call).then((flags) =>
+      startKubectl(host, ["exec", ...flags, ...args], input),
+    );
+    started.catch(() => undefined); // It is awaited in its turn, unless an earlier search has failed.
+    this.processes.push(started);
+    return { source, started, send };
+  }
+
+  private async start({ source, started, send }: LaunchedSearch): Promise<void> {
+    this.call.host.signal.throwIfAborted();
+    const request: SearchRequest = { filter: this.filter, skip: formatGtidSet(this.coverage.gtids) };
     this.showProgress(`Opening ${source.description}`);
-    const process = await startKubectl(host, args, `${JSON.stringify(request)}\n`);
-    this.processes.push(process);
+    send(`${JSON.stringify(request)}\n`);
+    const process = await started;
     const onError = (message: string): void => {
       this.hasFailures = true;
       this.warn(`in ${source.description}: ${message}`);

@@ -24,7 +24,7 @@ export function startPodCommand(
   cluster: LoopbackCluster,
   pod: string,
   [, ...args]: readonly string[],
-  input: string,
+  input: Promise<string>,
 ): Promise<StreamingProcess> {
   const instance = cluster.instances.find(({ name }) => resourceNames.pod(name) === pod);
   // The pod's name identifies the lock of a search, and all clusters on this machine share those locks.

@@ -226,9 +226,9 @@ export class CliTestHarness {
         this.executedCommands.push([program, ...args]);
         return this.onCapture([program, ...args], input);
       },
-      start: (program, args, input) => {
+      start: async (program, args, input) => {
         this.executedCommands.push([program, ...args]);
-        return this.startProcess([program, ...args], input);
+        return this.startProcess([program, ...args], await input);
       },
       save: async (path, content) => {
         if (this.files.has(path)) return false;

@@ -128,7 +128,12 @@ test("a pod runs one search at a time, and stops it when the plugin disconnects"
   const [{ pod, command }] = listMemberSources({ status: { primary: primary.name } } as never).first;
   const start = async (): Promise<[StreamingProcess, unknown]> => {
     const request = { filter: { tables: [], kinds: [], minRows: 0 }, skip: "" };
-    const process = await startPodCommand(cluster, pod, command, `${JSON.stringify(request)}\n`);
+    const process = await startPodCommand(
+      cluster,
+      pod,
+      command,
+      Promise.resolve(`${JSON.stringify(request)}\n`),
+    );
     return [process, JSON.parse(String((await process.lines[Symbol.asyncIterator]().next()).value))];
   };
   const [blocked, first] = await start();
