@@ -42,8 +42,13 @@ export const accountsCapability: CapabilityDefinition = {
             if (object.kind === MYSQLUSER_KIND && object.metadata.labels?.[LABEL.cluster] !== undefined)
               enqueueCluster(getClusterKeyForObject(object));
             // A rotate operation waits for the MySQLUsers that it has annotated.
-            else if (object.metadata.annotations?.[ANNOTATION.rotate] !== undefined)
-              enqueueCluster(getRecordClusterKey(object as AccountResource));
+            if (
+              object.kind !== MYSQLUSER_KIND ||
+              object.metadata.annotations?.[ANNOTATION.rotate] === undefined
+            )
+              return;
+            const cluster = getRecordClusterKey(object as AccountResource);
+            if (clusters.allowsNamespace(cluster, object.metadata.namespace ?? "")) enqueueCluster(cluster);
           },
           onDeleted: (object) => accounts.onDeleted(object),
         })),

@@ -10,10 +10,16 @@ test.each([
   ["json", 1_024, false],
   ["multipolygon", 1_024, false],
   ["mediumtext", 1_024, true],
+  ["mediumblob ".repeat(5).trim(), 1_024, false],
 ])(
-  "rows with a %s column fit into memory if max_allowed_packet is %d MiB: %s",
+  "rows with the columns %s fit into memory if max_allowed_packet is %d MiB: %s",
   (type, packetMib, expected) => {
-    const columns = ["int", type].map((one) => ({ name: one, type: one, fullType: one, charset: undefined }));
+    const columns = ["int", ...type.split(" ")].map((one) => ({
+      name: one,
+      type: one,
+      fullType: one,
+      charset: undefined,
+    }));
     expect(fitsRowsInMemory({ columns }, packetMib * MIB)).toBe(expected);
   },
 );

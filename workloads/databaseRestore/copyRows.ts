@@ -32,11 +32,14 @@ interface RowCopy {
 const MAX_ROW_BYTES = 64 * 2 ** 20;
 const UNBOUNDED_TYPE = /^long|^json$|geom|polygon|linestring|multipoint/;
 
+const getLongValueBytes = (type: string): number =>
+  UNBOUNDED_TYPE.test(type) ? Infinity : /^medium(blob|text)$/.test(type) ? 2 ** 24 : 0;
+
 /** @param maxPacketBytes the primary's max_allowed_packet, which limits the rows that it accepts */
-export const fitsRowsInMemory = (
-  { columns }: Pick<DumpedTable, "columns">,
-  maxPacketBytes: number,
-): boolean => maxPacketBytes <= MAX_ROW_BYTES || !columns.some(({ type }) => UNBOUNDED_TYPE.test(type));
+export function fitsRowsInMemory({ columns }: Pick<DumpedTable, "columns">, maxPacketBytes: number): boolean {
+  const rowBytes = columns.reduce((sum, { type }) => sum + getLongValueBytes(type), 0);
+  return Math.min(rowBytes, maxPacketBytes) <= MAX_ROW_BYTES;
+}
 
 /** The tables must have no triggers. @throws StatementRejectedError, or the error of a lost connection */
 export async function copyRowsToPrimary(

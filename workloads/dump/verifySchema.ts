@@ -3,12 +3,13 @@
  * that it prints. Rows are plain literals, which it does accept (lib/sqlDump/literals.ts).
  */
 import { join } from "node:path";
-import { rm } from "node:fs/promises";
+import { rm, statfs } from "node:fs/promises";
 import { Readable } from "node:stream";
 import type { DumpFile, DumpManifest } from "../../api/wire/backups";
 import { POD_ENV } from "../../api/wire/paths";
 import { describeDumpFile } from "../repository/catalog/dump";
 import type { JobMysqldOptions, JobMysqldConfig } from "../job/mysqld";
+import { measureDirectoryBytes } from "../../utils/diskUsage";
 import { compressZstdStream, createZstdDecompressor } from "../../utils/zstd";
 import type { MysqlClientConfig } from "./client";
 import { splitByteLines } from "../../lib/sqlDump/lines";
@@ -46,6 +47,13 @@ interface DumpSchema extends Pick<DumpManifest, "lostDefiners"> {
 /** With less memory, the Job runs only one mysqld at a time. */
 const MEMORY_BYTES_FOR_TWO_SERVERS = 2 * 2 ** 30;
 
+/** An empty server is no larger than the copy, which may itself grow while it is dumped. */
+async function hasRoomForTwoServers(scratchFolder: string): Promise<boolean> {
+  if (!(Number(process.env[POD_ENV.memory]) >= MEMORY_BYTES_FOR_TWO_SERVERS)) return false;
+  const { bavail, bsize } = await statfs(scratchFolder);
+  return bavail * bsize >= 2 * (await measureDirectoryBytes(scratchFolder));
+}
+
 /**
  * Initialises the empty server while `dump` runs, because that takes as long as a small dump.
  * @throws Error naming the object that MySQL rejects
@@ -54,14 +62,14 @@ export async function dumpAndVerifySchema<Dump extends DumpSchema>(
   dump: () => Promise<Dump>,
   { mysqld, options, scratchFolder, clients }: VerificationOptions,
 ): Promise<Dump> {
-  const memoryBytes = Number(process.env[POD_ENV.memory]) || 0;
   const datadir = join(scratchFolder, "proof");
   const ended = new AbortController();
   const signal = AbortSignal.any([mysqld.signal, ended.signal]);
   const empty = { mysqld: { ...mysqld, signal }, options: { ...options, ...LENIENT_SCHEMA_OPTIONS } };
   await rm(datadir, { recursive: true, force: true });
-  const early =
-    memoryBytes < MEMORY_BYTES_FOR_TWO_SERVERS ? undefined : initialiseEmptyDatadir(datadir, empty);
+  const early = (await hasRoomForTwoServers(scratchFolder))
+    ? initialiseEmptyDatadir(datadir, empty)
+    : undefined;
   const settled = early?.catch(() => undefined);
   try {
     const dumped = await dump();
