@@ -3,7 +3,7 @@
  * source when it ends early, and takes the next item only while the consumer waits for a result.
  */
 export async function* mapAhead<Item, Result>(
-  source: AsyncIterable<Item>,
+  source: AsyncIterable<Item> | Iterable<Item>,
   map: (item: Item) => Promise<Result>,
   concurrency: number,
 ): AsyncGenerator<Result> {

@@ -5,11 +5,14 @@ import { dirname, join, normalize } from "node:path";
 import { extract, pack, type Header } from "tar-stream";
 import { readAll, writeFileWithBackgroundSync } from "../../store/syncedFile";
 import { fsyncPath } from "../../../utils/fsyncPath";
+import { mapAhead } from "../../../utils/mapAhead";
 import { allocateBlock, BLOCK_BYTES } from "./blockPool";
 
 const TAR_RECORD_BYTES = 512;
 /** Files are synced concurrently, because a schema may have thousands of small ones. */
 const MAX_PENDING_SYNCS = 16;
+/** The kernel does not read ahead of direct I/O. */
+const CONCURRENT_READS = 2;
 
 /**
  * Files that belong to one server rather than to its data, or that every start recreates. A copied `auto.cnf`
@@ -63,17 +66,17 @@ export const createDataFileReader = (directory: string): DataFileReader =>
         : await open(path, constants.O_RDONLY | constants.O_DIRECT).catch(() => undefined);
     const createSizeError = (): Error =>
       new Error(`the size of ${name} changed from ${bytes} bytes during the backup. Take it again`);
+    const readBlock = async (position: number): Promise<Buffer> => {
+      const block = allocateBlock(Math.min(BLOCK_BYTES, bytes - position));
+      const isRead =
+        direct && block.length === BLOCK_BYTES && (await readAll(direct, block, position).catch(() => false));
+      // Some file systems refuse direct I/O only at the read. Any other error occurs again here.
+      if (!isRead && !(await readAll(file, block, position))) throw createSizeError();
+      return block;
+    };
+    const positions = Array.from({ length: Math.ceil(bytes / BLOCK_BYTES) }, (_, at) => at * BLOCK_BYTES);
     try {
-      for (let position = 0; position < bytes; position += BLOCK_BYTES) {
-        const block = allocateBlock(Math.min(BLOCK_BYTES, bytes - position));
-        const isRead =
-          direct &&
-          block.length === BLOCK_BYTES &&
-          (await readAll(direct, block, position).catch(() => false));
-        // Some file systems refuse direct I/O only at the read. Any other error occurs again here.
-        if (!isRead && !(await readAll(file, block, position))) throw createSizeError();
-        yield block;
-      }
+      yield* mapAhead(positions, readBlock, CONCURRENT_READS);
       if ((await file.stat()).size !== bytes) throw createSizeError();
     } finally {
       await Promise.all([file.close(), direct?.close()]);
