@@ -226,7 +226,7 @@ describe("when a pod cannot be searched", () => {
       err: 'Error from server (Forbidden): pods "shop-2-0" is forbidden\n',
     });
     expect(await run()).toMatchObject({ code: 3, out: "" });
-    expect(cli.executedCommands).toHaveLength(2);
+    expect([cli.executedCommands.length, cli.stoppedCommands.size]).toEqual([3, 3]);
   });
 });
 
@@ -247,6 +247,12 @@ test("Ctrl-C stops the search in the pod without a warning", async () => {
     return { lines: readLines(), ended: stopped.then(() => ({ code: 130, err: "" })), stop };
   };
   expect(await run()).toEqual({ code: 130, out: "", err: "Opening the binary logs of shop-2\n" });
+  expect(cli.stoppedCommands.size).toBe(3);
+});
+
+test("a search of a recent period starts nothing in the archiver's pod", async () => {
+  expect((await run("--since=2026-11-21T09:41:07Z")).code).toBe(0);
+  expect(cli.executedCommands).toHaveLength(2);
 });
 
 test.each([

@@ -83,8 +83,16 @@ export class ClusterSearch {
   private async startSources(): Promise<void> {
     const { first, others } = listMemberSources(this.cluster);
     // Each request depends on the previous answer, but most of the time goes into starting the program.
-    for (const launched of first.map((source) => this.launch(source))) await this.start(launched);
-    if (!this.coverage.isComplete()) await this.startArchive();
+    const members = first.map((source) => this.launch(source));
+    const isArchived = resolveArchiveSettings(this.cluster.spec) !== undefined;
+    // A search without a start time needs the archive as soon as any binary log has been purged.
+    const archive =
+      isArchived && this.filter.sinceMicros === undefined
+        ? await this.launchArchive().catch(() => undefined)
+        : undefined;
+    for (const launched of members) await this.start(launched);
+    if (isArchived && !this.coverage.isComplete())
+      await this.startArchive(archive ?? (await this.launchArchive()));
     for (const source of others) if (!this.coverage.isComplete()) await this.start(this.launch(source));
     if (this.searches.length === 0)
       throw new CliError(
@@ -94,15 +102,19 @@ export class ClusterSearch {
       this.warn("the cluster has no primary, so the newest transactions may be missing");
   }
 
-  private async startArchive(): Promise<void> {
-    if (resolveArchiveSettings(this.cluster.spec) === undefined) return;
+  /** Returns undefined if the archiver's pod is not running. */
+  private async launchArchive(): Promise<LaunchedSearch | undefined> {
     const { name, namespace } = this.cluster.metadata;
     const labels = { [LABEL.cluster]: name, [LABEL.component]: "archive" };
     const { api } = await this.call.connect();
     const source = findArchiveSource(
       await api.list<Pod>({ apiVersion: "v1", kind: "Pod", namespace, labels }),
     );
-    if (source) return this.start(this.launch(source));
+    return source && this.launch(source);
+  }
+
+  private async startArchive(launched: LaunchedSearch | undefined): Promise<void> {
+    if (launched) return this.start(launched);
     this.hasFailures = true;
     this.warn("cannot search the archive, because the archiver's pod is not running");
   }

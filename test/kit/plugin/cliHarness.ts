@@ -173,6 +173,7 @@ export class CliTestHarness {
     const lines = Readable.from(out.split("\n").slice(0, -1));
     return { lines, ended: Promise.resolve(result), stop: () => undefined };
   };
+  readonly stoppedCommands = new Set<string>();
   readonly files = new Map<string, Buffer>();
   promptReplies: string[] = [];
   /** Each question, preceded by everything that was printed before it. */
@@ -228,7 +229,15 @@ export class CliTestHarness {
       },
       start: async (program, args, input) => {
         this.executedCommands.push([program, ...args]);
-        return this.startProcess([program, ...args], await input);
+        const started = input.then((text) => this.startProcess([program, ...args], text));
+        async function* readLines(): AsyncGenerator<string> {
+          yield* (await started).lines;
+        }
+        const stop = (): void => {
+          this.stoppedCommands.add([program, ...args].join(" "));
+          void started.then((process) => process.stop());
+        };
+        return { lines: readLines(), ended: started.then(({ ended }) => ended), stop };
       },
       save: async (path, content) => {
         if (this.files.has(path)) return false;
