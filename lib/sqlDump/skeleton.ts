@@ -12,6 +12,8 @@ export interface DumpTableReader<Rows = Buffer> {
   /** @throws Error naming the table */
   table(db: string, name: string): Promise<DumpedTable>;
   rows(db: string, name: string, table: DumpedTable): AsyncIterable<Rows> | Iterable<Rows>;
+  /** Receives everything except the rows. */
+  readonly onSchema?: ((bytes: Buffer) => void) | undefined;
 }
 
 const NAME = "`((?:[^`]|``)+)`";
@@ -33,21 +35,25 @@ export async function* fillDumpSkeleton<Rows = Buffer>(
   let last: { readonly name: string; readonly table: DumpedTable } | undefined;
   let isProgram = false;
   const source = splitByteLines(skeleton);
+  const toSchema = (bytes: Buffer): Buffer => {
+    reader.onSchema?.(bytes);
+    return bytes;
+  };
   for await (const bytes of source) {
     // Stored programs may contain arbitrary bytes.
     const line = bytes.toString("latin1", 0, bytes.length - 1);
     const delimiter = DELIMITER.exec(line)?.[1];
     if (delimiter !== undefined) isProgram = delimiter !== ";";
     if (isProgram || line === CONDITION) {
-      if (isProgram) yield bytes;
+      if (isProgram) yield toSchema(bytes);
       continue;
     }
     db = extractName(line, USE) ?? db;
     const createdTable = extractName(line, CREATE);
-    if (createdTable === undefined) yield* copyLine(line, last?.table);
+    if (createdTable === undefined) yield* copyLine(line, last?.table).map(toSchema);
     else {
       last = { name: createdTable, table: await reader.table(db, createdTable) };
-      yield Buffer.from(`${last.table.definition};\n`);
+      yield toSchema(Buffer.from(`${last.table.definition};\n`));
       await skipStatement(source);
     }
     if (last !== undefined && extractName(line, FILL) === last.name)

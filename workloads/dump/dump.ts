@@ -3,6 +3,7 @@
  * dump is taken from a clone of one instance (docs/adr/0015-dumps-from-a-copy.md), so it is consistent and
  * puts no more load on the instance than a physical backup.
  */
+import { PassThrough } from "node:stream";
 import { rm } from "node:fs/promises";
 import type { BackupPart, DumpJobConfig, DumpFile, DumpManifest } from "../../api/wire/backups";
 import { formatDumpPartName, parseDumpManifest } from "../repository/catalog/dump";
@@ -24,12 +25,7 @@ import { readSourceChecksums } from "./checksums";
 import { selectDatabases, DATABASE_SIZES_QUERY, filterUserDatabases, ignoresNameCase } from "./databases";
 import { reviewRestoredEvents } from "../dataDirectory/restoredEvents";
 import { restoreEventStatuses } from "./events";
-import {
-  compressSchemaScript,
-  decompressSchemaScript,
-  dumpAndVerifySchema,
-  type CompressedSchemaScript,
-} from "./verifySchema";
+import { compressSchemaScript, dumpAndVerifySchema, type CompressedSchemaScript } from "./verifySchema";
 import {
   LARGE_TABLE_BYTES,
   ParallelSectionWriter,
@@ -174,11 +170,13 @@ async function storeFiles(server: JobMysqld, work: DumpUpload): Promise<DumpCont
   dependencies.progress.startPhase("storing", total);
   const files: StoredDumpFile[] = [];
   const schemaScripts: CompressedSchemaScript[] = [];
-  const store = async ({ identity, readWithoutRows, read }: PendingFile): Promise<void> => {
-    const script = await compressSchemaScript(identity, readWithoutRows());
-    schemaScripts.push(script);
-    // A file without rows is read from the server only once.
-    files.push(await storeFile(identity, read?.() ?? decompressSchemaScript(script), work));
+  const store = async ({ identity, read }: PendingFile): Promise<void> => {
+    const schema = new PassThrough();
+    const script = compressSchemaScript(identity, schema);
+    script.catch(() => undefined); // It is awaited after the file.
+    const file = read((bytes) => void schema.write(bytes));
+    files.push(await storeFile(identity, file, work).finally(() => schema.end()));
+    schemaScripts.push(await script);
   };
   const names = selected.map(({ name }) => name);
   const largeTables = await server.query(LARGE_TABLES_QUERY);
@@ -192,17 +190,15 @@ async function storeFiles(server: JobMysqld, work: DumpUpload): Promise<DumpCont
   const { accountsSql, grantsSql, ...named } = await server.inOneSession((query) =>
     dumpAccounts(query, { databases: names, mustLoadGrantTables: true }),
   );
-  await store({ identity: { holds: "grants" }, readWithoutRows: () => streamText(grantsSql) });
-  await store({ identity: { holds: "accounts" }, readWithoutRows: () => streamText(accountsSql) });
+  await store({ identity: { holds: "grants" }, read: streamText(grantsSql) });
+  await store({ identity: { holds: "accounts" }, read: streamText(accountsSql) });
   return { files: [...files.slice(-1), ...files.slice(0, -1)], schemaScripts, checksums, ...named };
 }
 
 interface PendingFile {
   readonly identity: DumpFileIdentity;
-  /** Reads the file without rows. */
-  readWithoutRows(): AsyncIterable<Buffer>;
-  /** Reads the file with its rows, if it has any. */
-  read?(): AsyncIterable<Buffer | SeparateRows>;
+  /** Reads the file, and passes everything except its rows to `onSchema` too. */
+  readonly read: (onSchema: (bytes: Buffer) => void) => AsyncIterable<Buffer | SeparateRows>;
 }
 
 function planFiles(
@@ -211,26 +207,27 @@ function planFiles(
   largeTables: readonly SqlResultRow[],
 ): PendingFile[] {
   if (names.length === 0) return [];
-  const databases = names.map((name) => ({
-    identity: { holds: "database", database: name } as const,
-    read: () =>
-      streamDatabaseDump(source, [name], "rows", ({ name: table }, readRows) =>
+  const databases = names.map((name): PendingFile => ({
+    identity: { holds: "database", database: name },
+    read: (onSchema) =>
+      streamDatabaseDump({ ...source, onSchema }, [name], "rows", ({ name: table }, readRows) =>
         largeTables.some((one) => one["db"] === name && one["name"] === table) ? readRows : undefined,
       ),
-    readWithoutRows: () => streamDatabaseDump(source, [name], "definitions"),
   }));
   return [
     {
       identity: { holds: "structure" },
-      readWithoutRows: () => streamDatabaseDump(source, names, "structure"),
+      read: (onSchema) => streamDatabaseDump({ ...source, onSchema }, names, "structure"),
     },
     ...databases,
   ];
 }
 
-async function* streamText(text: string): AsyncGenerator<Buffer> {
-  yield Buffer.from(text);
-}
+const streamText = (text: string): PendingFile["read"] =>
+  async function* (onSchema) {
+    onSchema(Buffer.from(text));
+    yield Buffer.from(text);
+  };
 
 async function storeFile(
   identity: DumpFileIdentity,

@@ -10,15 +10,12 @@ import { adaptToPrimaryZone, readTableDefinition, type DumpedTable } from "../..
 
 /**
  * `rows`: everything in the databases.
- * `definitions`: everything except rows.
  * `structure`: tables, views and routines, without rows, triggers or events.
  */
-export type DumpScope = "rows" | "definitions" | "structure";
+export type DumpScope = "rows" | "structure";
 
-const ALL = ["--routines", "--events", "--triggers"];
 const FLAGS_BY_SCOPE: Readonly<Record<DumpScope, readonly string[]>> = {
-  rows: [...ALL, "--where=FALSE"],
-  definitions: [...ALL, "--no-data"],
+  rows: ["--routines", "--events", "--triggers", "--where=FALSE"],
   structure: ["--routines", "--no-data", "--skip-triggers"],
 };
 const OPTIONS = ["--single-transaction", "--set-gtid-purged=OFF", "--no-tablespaces", "--skip-dump-date"];
@@ -30,6 +27,8 @@ export interface DumpSourceServer {
   readonly clients?: MysqlClientConfig["clients"];
   /** The default time zone of the primary that loads the dump, if one does. */
   readonly primaryZone?: string;
+  /** Receives the dump without its rows. */
+  readonly onSchema?: (bytes: Buffer) => void;
 }
 
 /**
@@ -38,7 +37,7 @@ export interface DumpSourceServer {
  * @throws Error with MySQL's message
  */
 export async function* streamDatabaseDump<Separate = never>(
-  { server, signal, clients, primaryZone = UTC }: DumpSourceServer,
+  { server, signal, clients, primaryZone = UTC, onSchema }: DumpSourceServer,
   databases: readonly string[],
   scope: DumpScope = "rows",
   separate?: (table: TableName & DumpedTable, readRows: SeparateRows) => Separate | undefined,
@@ -52,6 +51,7 @@ export async function* streamDatabaseDump<Separate = never>(
   let rows: ReturnType<typeof startRowClient> | undefined;
   try {
     yield* fillDumpSkeleton<Buffer | Separate>(client.stdout as AsyncIterable<Buffer>, {
+      onSchema,
       table: async (db, name) =>
         adaptToPrimaryZone(
           await server.inOneSession((query) => readTableDefinition(query, db, name)),

@@ -89,7 +89,7 @@ export async function dumpAndVerifySchema<Dump extends DumpSchema>(
   }
 }
 
-export const decompressSchemaScript = ({ compressedChunks }: CompressedSchemaScript): AsyncIterable<Buffer> =>
+const decompressSchemaScript = ({ compressedChunks }: CompressedSchemaScript): AsyncIterable<Buffer> =>
   Readable.from(compressedChunks).pipe(createZstdDecompressor()) as AsyncIterable<Buffer>;
 
 async function loadOne(server: MysqlClientConfig, script: CompressedSchemaScript): Promise<void> {
