@@ -38,15 +38,12 @@ export const accountsCapability: CapabilityDefinition = {
           onListed: (object) => accounts.onChanged(object),
           onChanged(object, enqueueCluster) {
             accounts.onChanged(object);
+            if (object.kind !== MYSQLUSER_KIND) return;
+            const { labels, annotations } = object.metadata;
             // Restores, schema checks and monitoring wait for MySQLUsers that have the cluster's label.
-            if (object.kind === MYSQLUSER_KIND && object.metadata.labels?.[LABEL.cluster] !== undefined)
-              enqueueCluster(getClusterKeyForObject(object));
+            if (labels?.[LABEL.cluster] !== undefined) enqueueCluster(getClusterKeyForObject(object));
             // A rotate operation waits for the MySQLUsers that it has annotated.
-            if (
-              object.kind !== MYSQLUSER_KIND ||
-              object.metadata.annotations?.[ANNOTATION.rotate] === undefined
-            )
-              return;
+            if (annotations?.[ANNOTATION.rotate] === undefined) return;
             const cluster = getRecordClusterKey(object as AccountResource);
             if (clusters.allowsNamespace(cluster, object.metadata.namespace ?? "")) enqueueCluster(cluster);
           },

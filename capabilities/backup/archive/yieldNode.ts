@@ -5,7 +5,7 @@
  */
 import { LABEL } from "../../../api/kinds/labels";
 import type { Pod } from "../../../lib/kube/objects";
-import { findScheduledCondition, isPodUnschedulable } from "../jobs/podBlockers";
+import { findScheduledCondition, isSchedulingBlocked } from "../jobs/podBlockers";
 
 /** A Job that is still pending after this long is blocked by something else, so archiving resumes. */
 const MAX_YIELD_MS = 300_000;
@@ -40,7 +40,7 @@ function isBlockedByArchiver(pod: Pod, { claim, node, now }: ArchiverPlacement):
  * `node`.
  */
 const needsAnotherNode = (pod: Pod, node: string | undefined): boolean =>
-  isPodUnschedulable(pod) ||
+  isSchedulingBlocked(pod) ||
   (node !== undefined && pod.spec?.nodeName !== undefined && pod.spec.nodeName !== node);
 
 /** Returns, for example, "Job back-00000001". */

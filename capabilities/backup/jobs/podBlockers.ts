@@ -48,7 +48,7 @@ export const findScheduledCondition = ({ status }: Pod) =>
 export const isPodSchedulable = (pod: Pod): boolean => findScheduledCondition(pod)?.status !== "False";
 
 /** Unlike `isPodSchedulable`, this ignores the failures after which the scheduler tries again at once. */
-export const isPodUnschedulable = (pod: Pod): boolean =>
+export const isSchedulingBlocked = (pod: Pod): boolean =>
   !isPodSchedulable(pod) && !SCHEDULER_RETRY.test(findScheduledCondition(pod)?.message ?? "");
 
 /** The Job's own ServiceAccount appears shortly, and so does the usage of a new quota. */

@@ -52,10 +52,13 @@ export async function ensureScratchClaim(
  */
 export async function passScratchClaimToJob(
   kube: Pick<KubeClient, "get" | "patch">,
-  { apiVersion, kind, metadata: { name, namespace = "", uid = "" } }: Job,
+  { apiVersion, kind, metadata: { name, namespace = "", uid = "" }, spec }: Job,
   pod: Pod | undefined,
 ): Promise<void> {
-  if (pod && findScheduledCondition(pod))
+  const hasClaim = spec?.template.spec?.volumes?.some(
+    (volume) => volume.persistentVolumeClaim?.claimName === getScratchClaimRef({ name, namespace }).name,
+  );
+  if (hasClaim && pod && findScheduledCondition(pod))
     await setScratchClaimOwner(kube, { name, namespace }, { apiVersion, kind, name, uid });
 }
 
