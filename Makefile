@@ -147,9 +147,9 @@ test-console: $(DEPS) ## Test the console in a browser (chromium on the PATH, or
 test-dashboards: $(DEPS) ## Test monitoring through a failover and retake the dashboard screenshots
 	@PICTURES=1 node_modules/.bin/vitest run --project process-long test/process/long/monitoring/exporterAndDashboards.test.ts
 
-test-sim: $(DEPS) ## Run the seeded simulation. The first seed, FROM, defaults to a value from the clock ## SCHEDULES=100000 FROM= MINUTES=; LEDGER=1 records the totals
+test-sim: $(DEPS) ## Run the seeded simulation. The first seed, FROM, defaults to a value from the clock ## SCHEDULES=100000 FROM= MINUTES=
 	@$(TSX) test/sim/main.ts --schedules $(or $(SCHEDULES),100000) $(if $(FROM),--from $(FROM)) \
-		$(if $(MINUTES),--minutes $(MINUTES)) $(if $(LEDGER),--ledger)
+		$(if $(MINUTES),--minutes $(MINUTES))
 
 test-model: $(DEPS) ## Apply generated changes, mistakes, reverts and restores to simulated clusters ## SEQUENCES=2000 SEED=1 ONLY=restores
 	@SEQUENCES=$(or $(SEQUENCES),2000) SEED=$(SEED) node_modules/.bin/vitest run --project unit --reporter=dot --bail=5 -t "$(or $(ONLY),.)" test/models/cluster/model.test.ts test/models/cluster/restores/model.test.ts
@@ -169,7 +169,7 @@ test-mutants: $(DEPS) ## Break one invariant at a time and check that the simula
 test-fuzz: $(DEPS) ## Fuzz every parser with corrupt files and messages under a memory limit ## MINUTES=1 SEED=1 TARGET= COUNT=
 	@MINUTES=$(MINUTES) SEED=$(SEED) TARGET=$(TARGET) COUNT=$(COUNT) PATH="$$PWD/node_modules/.bin:$$PATH" $(TSX) test/fuzz/main.ts
 
-test-faults: $(DEPS) ## Inject faults under client load and verify the data after each ## N=20 SEED= MEMBERS=1,2+witness,3,5 FAULT= LOAD= LIMITS=tightest; LEDGER=1 records the results
+test-faults: $(DEPS) ## Inject faults under client load and verify the data after each ## N=20 SEED= MEMBERS=1,2+witness,3,5 FAULT= LOAD= LIMITS=tightest
 	@N=$(N) SEED=$(SEED) MEMBERS=$(MEMBERS) FAULT=$(FAULT) LOAD=$(LOAD) $(TSX) test/faults/members/main.ts
 
 test-backup-faults: $(DEPS) ## Inject faults during backups, restores and archiving, and verify every row ## N=200 SEED= FROM= FAULT= STORE=volume|s3 LANES=2 FULL_EVERY=3

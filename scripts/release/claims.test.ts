@@ -44,9 +44,9 @@ test("results from after the previous release are accepted", () => {
 });
 
 test.each([
-  ["faults.csv", "older", "has results from 0.5.0 or earlier"],
+  ["failover.csv", "older", "has results from 0.5.0 or earlier"],
   ["cost.json", "released", "has results from 0.5.0 or earlier"],
-  ["simulation.json", "abandoned", "names commits that are not in the history"],
+  ["release.json", "abandoned", "names commits that are not in the history"],
 ] as const)("%s is reported if one of its runs used the %s commit", (file, commit, problem) => {
   writeResults(`docs/figures/${file}`, commits.current, commits[commit]);
   expect(findOutdatedClaims(checkout, "0.6.0")).toEqual([

@@ -8,8 +8,6 @@ export const HEADLINE_RESULTS = {
   "docs/figures/release.json": "make test-release",
   "docs/figures/failover.csv": "make bench-failover",
   "docs/figures/cost.json": "make bench-cost",
-  "docs/figures/faults.csv": "make test-faults LEDGER=1",
-  "docs/figures/simulation.json": "make test-sim LEDGER=1",
 } as const;
 
 export function findOutdatedClaims(checkout: string, version: string): string[] {

@@ -15,7 +15,7 @@ import {
 } from "../kit/command/result";
 import { listLongTestSteps, selectSteps } from "./longSteps";
 import { buildReleaseResult, findReleaseRunProblem } from "./releaseResult";
-import { listReleaseTestSteps } from "./releaseSteps";
+import { listReleaseTestLanes } from "./releaseSteps";
 import { forgetStepResults, runResumableSteps, type RecordedStepResult } from "./resume";
 import { killChildrenOnInterrupt } from "./run";
 import { LONG_TEST_PREPARATION } from "./stages";
@@ -26,7 +26,7 @@ const { ONLY = "", SHARD = "", REPEAT = "", RESUME, MINUTES } = process.env;
 
 /** Returns the results if every step has passed, and otherwise sets the exit code. */
 async function runSteps(
-  steps: readonly TestStep[],
+  lanes: readonly (readonly TestStep[])[],
   directory: string,
   describeCommit: () => string,
 ): Promise<readonly RecordedStepResult[] | undefined> {
@@ -38,18 +38,21 @@ async function runSteps(
   killChildrenOnInterrupt();
   for (const { name, timeoutMinutes, run } of LONG_TEST_PREPARATION)
     if ((await run(timeoutMinutes)).failed > 0) throw new Error(`the preparation step "${name}" failed`);
-  const { results, notRun } = await runResumableSteps(steps, {
+  const startedAtMs = Date.now();
+  const options = {
     directory,
     describeCommit,
     diagnostics: FAILURE_DIAGNOSTICS_DIR,
     isOutOfTime: () => Date.now() > deadline,
     print: console.log,
-  });
-  const totalMinutes = results.reduce((sum, { minutes }) => sum + minutes, 0);
+  };
+  const outcomes = await Promise.all(lanes.map((steps) => runResumableSteps(steps, options)));
+  const [results, notRun] = [outcomes.flatMap((one) => one.results), outcomes.flatMap((one) => one.notRun)];
+  const totalMinutes = (Date.now() - startedAtMs) / 60_000;
   console.log(["\n== summary", ...formatTestSummary(results, totalMinutes)].join("\n"));
   console.log(`Tested commits: ${[...new Set(results.map(({ commit }) => commit))].join(", ")}`);
   if (notRun.length > 0)
-    console.log(`${notRun.length} of ${steps.length} steps have not run. Continue with RESUME=1.`);
+    console.log(`${notRun.length} of ${lanes.flat().length} steps have not run. Continue with RESUME=1.`);
   console.log(formatTestTotals(results));
   if (notRun.length === 0 && results.every(({ failed }) => failed === 0)) return results;
   process.exitCode = 1;
@@ -60,7 +63,7 @@ async function runLongTests(): Promise<void> {
   const directory = join(TEST_OUTPUT_DIRECTORY, "long");
   const steps = selectSteps(listLongTestSteps(), ONLY, SHARD);
   if (RESUME !== "1") forgetStepResults(steps, directory);
-  await runSteps(steps, directory, describeCurrentCommit);
+  await runSteps([steps], directory, describeCurrentCommit);
 }
 
 async function runReleaseTests(): Promise<void> {
@@ -71,12 +74,13 @@ async function runReleaseTests(): Promise<void> {
     RESUME === "1" && existsSync(commitFile) ? readFileSync(commitFile, "utf8") : undefined;
   const problem = findReleaseRunProblem({ commit, previousCommit, repeat: REPEAT });
   if (problem !== undefined) throw new UserFacingError(problem);
-  const steps = listReleaseTestSteps();
+  const lanes = listReleaseTestLanes();
+  const steps = lanes.flat();
   if (previousCommit === undefined) forgetStepResults(steps, directory);
   else if (REPEAT !== "" && REPEAT !== "none") forgetStepResults(selectSteps(steps, REPEAT, ""), directory);
   mkdirSync(directory, { recursive: true });
   writeFileSync(commitFile, commit);
-  const results = await runSteps(steps, directory, () => {
+  const results = await runSteps(lanes, directory, () => {
     if (describeCurrentCommit() === commit) return commit;
     throw new UserFacingError(
       `the checkout has changed since ${commit}. Commit it, and continue with RESUME=1`,

@@ -123,6 +123,7 @@ export const listLongTestSteps = (): readonly TestStep[] => [
   defineMakeStep("test-fuzz SEED=1 MINUTES=5", 20),
   defineMakeStep("test-mutants", 60),
   defineMakeStep("test-model", 90),
+  defineMakeStep("test-repair-model", 60),
   defineMakeStep("test-store-model", 60),
   defineScriptStep("one fault of each kind", 30, "test/faults/members/main.ts", "ci"),
   defineScriptStep("one fault of each kind in a group", 30, "test/faults/members/main.ts", "ci", "group"),

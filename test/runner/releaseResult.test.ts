@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { buildReleaseResult, findReleaseRunProblem } from "./releaseResult";
-import { listReleaseTestSteps } from "./releaseSteps";
+import { listReleaseTestLanes } from "./releaseSteps";
 
 test.each([
   ["a new run", "abc", undefined, "", undefined],
@@ -19,18 +19,25 @@ test("the result names one commit, and sets apart the steps that a late fix did 
   const step = { passed: 2, failed: 0, minutes: 1.2 };
   const results = [
     { ...step, name: "a", commit: "abc" },
-    { ...step, name: "b", commit: "def" },
+    {
+      ...step,
+      name: "b",
+      commit: "def",
+      lastLine: "50 of 50 incidents, 71 faults; all checks passed; /a.json",
+    },
   ];
   expect(buildReleaseResult("def", "2 cores", results)).toEqual({
     commit: "def",
     machine: "2 cores",
-    steps: [{ name: "b", passed: 2, skipped: [], minutes: 1 }],
+    steps: [{ name: "b", passed: 2, skipped: [], minutes: 1, totals: "50 of 50 incidents, 71 faults" }],
     stepsBeforeLateFixes: [{ name: "a", passed: 2, skipped: [], minutes: 1 }],
   });
 });
 
 test("the release runs 100,000 schedules and 300 incidents of the default topology, and no step twice", () => {
-  const names = listReleaseTestSteps().map(({ name }) => name);
+  const names = listReleaseTestLanes()
+    .flat()
+    .map(({ name }) => name);
   const sum = (pattern) => names.reduce((total, name) => total + Number(pattern.exec(name)?.[1] ?? 0), 0);
   expect([sum(/SCHEDULES=(\d+)/), sum(/test-faults N=(\d+)/)]).toEqual([100_000, 300]);
   expect(new Set(names).size).toBe(names.length);

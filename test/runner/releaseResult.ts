@@ -22,16 +22,21 @@ export function findReleaseRunProblem({
     : `the run began on ${previousCommit}. Name the steps that the changes since then can affect, as in REPEAT=test-faults,e2e or REPEAT=none, or omit RESUME to start again`;
 }
 
+/** Only the simulation and the fault campaigns count what they have checked. The rest of the line names a local file. */
+const extractTotals = (line = ""): string | undefined =>
+  /\d+ of \d+ (schedules|incidents)[^;]*/.exec(line)?.[0];
+
 /** `steps` lists what ran on the commit, and `stepsBeforeLateFixes` what was not repeated after a late fix. */
 export function buildReleaseResult(commit: string, machine: string, results: readonly RecordedStepResult[]) {
   const list = (isRepeated: boolean) =>
     results
       .filter((result) => (result.commit === commit) === isRepeated)
-      .map(({ name, passed, skipped = [], minutes }) => ({
+      .map(({ name, passed, skipped = [], minutes, lastLine }) => ({
         name,
         passed,
         skipped,
         minutes: Math.round(minutes),
+        totals: extractTotals(lastLine),
       }));
   return { commit, machine, steps: list(true), stepsBeforeLateFixes: list(false) };
 }

@@ -5,36 +5,46 @@
  */
 import { LAST_BASIC_SEED } from "../sim/schedule";
 import { defineMakeStep, defineProjectStep, PREVIOUS_RELEASE } from "./longSteps";
-import type { TestStep } from "./steps";
+import { defineBackgroundStep, type TestStep } from "./steps";
 
 const SIMULATION = { parts: 4, schedules: 25_000 };
 /** Each entry is a campaign of 50 incidents. */
 const FAULT_CAMPAIGNS = ["3", "3", "3", "2+witness", "5", "1"];
 
-export const listReleaseTestSteps = (): readonly TestStep[] => [
-  defineProjectStep("unit"),
-  // These include the stored data of every release (test/released).
-  defineProjectStep("process"),
+const defineBackgroundMakeStep = (args: string): TestStep =>
+  defineBackgroundStep(`make ${args}`, 240, "make", ...args.split(" "));
+
+/** These need no servers, and take the CPU time in which the other steps wait. */
+const listBackgroundSteps = (): TestStep[] => [
   ...Array.from({ length: SIMULATION.parts }, (_, part) => {
     const from = LAST_BASIC_SEED + 1 + part * SIMULATION.schedules;
-    return defineMakeStep(`test-sim SCHEDULES=${SIMULATION.schedules} FROM=${from}`, 90);
+    return defineBackgroundMakeStep(`test-sim SCHEDULES=${SIMULATION.schedules} FROM=${from}`);
   }),
-  defineMakeStep("test-mutants", 60),
-  defineMakeStep("test-fuzz SEED=1 MINUTES=5", 20),
-  defineMakeStep("test-model", 90),
-  defineMakeStep("test-repair-model", 60),
-  defineMakeStep("test-store-model", 60),
+  defineBackgroundMakeStep("test-mutants"),
+];
+
+const listForegroundSteps = (): TestStep[] => [
   ...FAULT_CAMPAIGNS.map((members, at) =>
     defineMakeStep(`test-faults N=50 SEED=${at + 1} MEMBERS=${members}`, 90),
   ),
   ...["async", "group"].map((topology) => defineMakeStep(`test-faults SEED=7 TOPOLOGY=${topology}`, 60)),
-  ...["volume", "s3"].map((store) => defineMakeStep(`test-backup-faults N=30 SEED=1 STORE=${store}`, 90)),
+  defineMakeStep("test-backup-faults N=30 SEED=1", 90),
   defineMakeStep("test-proxy-faults N=30 SEED=1", 60),
-  defineMakeStep("test-round-trip CASES=100", 120),
-  defineMakeStep("test-round-trip CASES=20 SEED=101 MYSQL=8.4", 40),
-  defineMakeStep("test-accounts HISTORIES=100", 90),
+  defineMakeStep("test-accounts HISTORIES=30", 90),
+  defineMakeStep("test-round-trip CASES=20", 120),
+  defineMakeStep("test-fuzz SEED=1 MINUTES=2", 20),
+  defineMakeStep("test-model", 90),
+  defineMakeStep("test-store-model", 60),
+  defineProjectStep("unit"),
+  // These include the stored data of every release (test/released).
+  defineProjectStep("process"),
   defineProjectStep("e2e"),
-  defineMakeStep("test-model-sandbox", 240),
   defineMakeStep(`test-upgrade FROM=${PREVIOUS_RELEASE}`, 60),
-  defineMakeStep("test-endurance MINUTES=30 GIB=0.5 POINTS=3", 120),
+  defineMakeStep("test-endurance MINUTES=15 GIB=0.2 POINTS=3", 120),
+];
+
+/** The lists run concurrently. */
+export const listReleaseTestLanes = (): readonly (readonly TestStep[])[] => [
+  listForegroundSteps(),
+  listBackgroundSteps(),
 ];

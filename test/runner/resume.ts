@@ -7,6 +7,8 @@ import { formatTestTotals, type TestStepResult } from "./summary";
 export interface RecordedStepResult extends TestStepResult {
   /** The commit that was tested. A resumed run can combine the results of several. */
   readonly commit: string;
+  /** The last line of the output, in which most commands give their totals. */
+  readonly lastLine?: string;
 }
 
 export interface ResumableRunOptions {
@@ -52,15 +54,19 @@ export async function runResumableSteps(
     mkdirSync(dirname(getPath(step, "json")), { recursive: true });
     const commit = describeCommit();
     const from = Date.now();
-    const outcome = await step.run(step.timeoutMinutes, (output) =>
-      writeFileSync(getPath(step, "log"), output),
-    );
+    let lastLine: string | undefined;
+    const outcome = await step.run(step.timeoutMinutes, (output) => {
+      writeFileSync(getPath(step, "log"), output);
+      lastLine = output.trimEnd().split("\n").at(-1);
+    });
     const minutes = (Date.now() - from) / 60_000;
     if (outcome.failed > 0) moveIfPresent(diagnostics, getPath(step, "diagnostics"));
-    const result: RecordedStepResult = { ...outcome, name: step.name, minutes, commit };
+    const result: RecordedStepResult = { ...outcome, name: step.name, minutes, commit, lastLine };
     writeFileSync(getPath(step, "partial"), JSON.stringify(result, undefined, 2));
     renameSync(getPath(step, "partial"), getPath(step, "json"));
-    print(`  ${formatTestTotals([result])}${result.failed > 0 ? `; see ${getPath(step, "log")}` : ""}`);
+    print(
+      `  ${step.name}: ${formatTestTotals([result])}${result.failed > 0 ? `; see ${getPath(step, "log")}` : ""}`,
+    );
   }
   return {
     results: steps.flatMap((step) => readResult(step) ?? []),

@@ -1,11 +1,9 @@
 /**
  * `make test-sim` runs many fault schedules, by default in two processes: --schedules N [--from N] [--workers N].
  * `--seed N` replays one schedule and prints its events. A failing schedule is printed with its seed and the
- * faults needed to reproduce it. --ledger continues after the last recorded run and records this one, even if
- * a signal or --minutes N stops it early.
+ * faults needed to reproduce it. A signal or --minutes N stops the run early.
  */
 import { runSchedulesInParallel, type SimulationRunResult } from "./workerPool";
-import { runAndRecordSimulation } from "./ledgerFile";
 import { runFaultSchedule, shrinkFailingSchedule, traceFaultSchedule } from "./schedule";
 import { formatSimulationSummary } from "./tally";
 
@@ -42,12 +40,6 @@ async function run(from: number, count: number): Promise<SimulationRunResult> {
   return runSchedulesInParallel({ from, count, workers, deadline, reportFailure: print, onProgress: print });
 }
 
-async function continueLedger(count: number): Promise<SimulationRunResult> {
-  if (readNumericFlag("from") !== undefined)
-    throw new Error("--from cannot be combined with --ledger, which chooses the first seed");
-  return runAndRecordSimulation((from) => run(from, count));
-}
-
 /** Prints the result, and returns true if every schedule passed. */
 function report({ tally, seconds }: SimulationRunResult): boolean {
   const [first] = tally.failures;
@@ -64,7 +56,6 @@ async function main(): Promise<boolean> {
   const seed = readNumericFlag("seed");
   if (seed !== undefined) return replaySchedule(seed, readNumericFlag("lines") ?? 150);
   const count = readNumericFlag("schedules") ?? 1_000;
-  if (process.argv.includes("--ledger")) return report(await continueLedger(count));
   const result = await run(readNumericFlag("from") ?? Math.floor(Date.now() / 1000) % 1_000_000_000, count);
   // Completing fewer schedules than requested is a failure, unless --minutes limits the run.
   return report(result) && (readNumericFlag("minutes") !== undefined || result.tally.schedules === count);

@@ -25,8 +25,6 @@ export interface FaultCampaign {
   /** The base name of the files in out/. Concurrent runs need different names. */
   readonly name: string;
   readonly seed: number;
-  /** The `make test-faults` variables that reproduce the run. */
-  readonly makeVariables: string;
   readonly runs: readonly ClusterFaultRun[];
   readonly largeTransactionMb: number;
   readonly idleConnections: number;
@@ -80,12 +78,6 @@ export function readFaultCampaign(env: Variables): FaultCampaign {
   return {
     name: env["NAME"] || "faults",
     seed,
-    makeVariables: formatVariables({
-      ...env,
-      N: String(incidentCount),
-      SEED: String(seed),
-      MEMBERS: env["MEMBERS"] || "3",
-    }),
     runs: skipIncidentsBefore(readInteger(env, "FROM", 1), isGroup ? drawn.map(adaptToGroup) : drawn),
     largeTransactionMb: readInteger(env, "LARGE_MB", 16),
     idleConnections: readInteger(env, "IDLE", 200),
@@ -149,27 +141,8 @@ export function buildCiFaultCampaign({ isGroup = false, count = Infinity, from =
   const runs = skipIncidentsBefore(from, [
     { shape: { members: 3, witness: false }, firstIncident: 1, incidents },
   ]);
-  return { ...readFaultCampaign({ SEED: "1" }), makeVariables: isGroup ? "ci group" : "ci", runs };
+  return { ...readFaultCampaign({ SEED: "1" }), runs };
 }
-
-const REPRODUCTION_VARIABLES = [
-  "N",
-  "SEED",
-  "MEMBERS",
-  "FAULT",
-  "LOAD",
-  "STALLS_EVERY",
-  "LARGE_MB",
-  "IDLE",
-  "DISK",
-  "DATA_MB",
-  "ELECTION_MS",
-  "TOPOLOGY",
-  "DURABILITY",
-  "MYSQL",
-];
-const formatVariables = (env: Variables): string =>
-  REPRODUCTION_VARIABLES.flatMap((name) => (env[name] ? `${name}=${env[name]}` : [])).join(" ");
 
 interface IncidentDistribution extends Omit<FaultPlanOptions, "members"> {
   readonly shapes: readonly FaultClusterShape[];

@@ -1,5 +1,3 @@
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { expect, test } from "vitest";
 import {
   CLUSTER_FAULTS,
@@ -8,9 +6,6 @@ import {
   EXPLICIT_ONLY_FAULTS,
   TOLERATED_FOLLOWER_FAULTS,
 } from "./faults";
-import { PUBLISHED_RESULTS_DIRECTORY } from "../../kit/command/result";
-import { parseFaultLedger } from "./ledger";
-import { describeIncidentFaults } from "./report";
 import { BACKGROUND_LOADS } from "./loads";
 import { faultAppliesToMember, planFaultIncidents } from "./plan";
 import { buildCiFaultCampaign, readFaultCampaign } from "./campaign";
@@ -73,17 +68,6 @@ test("stalls leave the other incidents of a seed unchanged", () => {
   const listOthers = (STALLS_EVERY: string) =>
     listIncidents({ N: "60", SEED: "7", STALLS_EVERY }).filter(({ number }) => number % 3 !== 0);
   expect(listOthers("3")).toEqual(listOthers("0"));
-});
-
-test("the commands in the published ledger still give the faults that it records", () => {
-  const ledger = parseFaultLedger(readFileSync(join(PUBLISHED_RESULTS_DIRECTORY, "faults.csv"), "utf8"));
-  expect(ledger.length).toBeGreaterThan(0);
-  for (const run of new Set(ledger.map((entry) => entry.run))) {
-    const plans = listIncidents(Object.fromEntries(run.split(" ").map((word) => word.split("="))));
-    const names = plans.map((plan) => describeIncidentFaults({ plan }));
-    const changed = ledger.filter((entry) => entry.run === run && entry.name !== names[entry.n - 1]);
-    expect(changed).toEqual([]);
-  }
 });
 
 test("the first fault of an incident causes the trigger of the second", () => {

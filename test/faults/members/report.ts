@@ -30,7 +30,6 @@ export function formatIncidentLine(incident: FaultIncidentResult, number: number
 
 const faultText = ({ fault, targetRole }: PlannedFault): string => `${fault}@${targetRole}`;
 
-/** The format is stored in the fault ledger. */
 export function describeIncidentFaults({
   plan: { first, second, load },
 }: Pick<FaultIncidentResult, "plan">): string {
@@ -49,7 +48,7 @@ export interface IncidentTimings {
 const rowName = ({ name }: IncidentTimings): string =>
   name.includes(" + ") ? "two faults" : name.replace(/ under .*/, "");
 
-/** Summarises outages and recovery times by fault. The row names are keys in the published results. */
+/** Summarises outages and recovery times by fault. */
 export function summariseIncidentTimings(outcomes: readonly IncidentTimings[]): BenchmarkResultRow[] {
   const names = [...new Set(outcomes.map(rowName)), "all"].sort();
   return names.flatMap((name) => {

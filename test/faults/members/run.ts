@@ -1,14 +1,13 @@
 /** Runs the incidents of all clusters, and saves diagnostics on failure. */
 import { appendFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { describeCurrentCommit, TEST_OUTPUT_DIRECTORY } from "../../kit/command/result";
+import { TEST_OUTPUT_DIRECTORY } from "../../kit/command/result";
 import { KEYS_PER_INCIDENT, CLIENT_SCHEMA_SQL } from "./clients";
 import { FaultTestCluster, type FaultHarnessSettings } from "./cluster";
 import { UnfinishedIncidentError, runFaultIncident, type FaultIncidentResult } from "./incident";
 import { saveIncidentDiagnostics } from "./diagnostics";
 import { POWER_FAULTS } from "./faults";
 import { LOAD_SCHEMA_SQL } from "./loads";
-import { buildFaultLedgerEntry, appendToFaultLedger, buildUnfinishedLedgerEntry } from "./ledger";
 import { reportFaultRun, formatIncidentLine, serialiseIncident } from "./report";
 import { formatClusterShape, type ClusterFaultRun, type FaultCampaign } from "./campaign";
 import { TRANSFER_SCHEMA_SQL } from "./transfers";
@@ -87,16 +86,10 @@ async function runClusterIncidents(
   checkerPath: string,
 ): Promise<{ passed: boolean; incidents: FaultIncidentResult[] }> {
   await cluster.createTables([...CLIENT_SCHEMA_SQL, ...LOAD_SCHEMA_SQL, ...TRANSFER_SCHEMA_SQL]);
-  const { largeTransactionMb, idleConnections, makeVariables } = campaign;
+  const { largeTransactionMb, idleConnections } = campaign;
   const recoveryTimeoutMs = RECOVERY_TIMEOUT_MS + RECOVERY_MS_PER_MEGABYTE * largeTransactionMb;
   const options = { largeTransactionMb, idleConnections, checkerPath, recoveryTimeoutMs };
   const shape = formatClusterShape(cluster.shape);
-  const describeOrigin = (n: number) => ({
-    run: makeVariables,
-    n,
-    commit: describeCurrentCommit(),
-    cluster: shape,
-  });
   const incidents: FaultIncidentResult[] = [];
   let earlierWrites: AcknowledgedWrites[] = [];
   for (const plan of plans) {
@@ -108,7 +101,6 @@ async function runClusterIncidents(
       incidents.push(incident);
       console.log(formatIncidentLine(incident, n, shape));
       appendFileSync(getRecordsFile(campaign), serialiseIncident(incident, n, shape));
-      if (process.env["LEDGER"]) appendToFaultLedger([buildFaultLedgerEntry(incident, describeOrigin(n))]);
       if (process.env["KEEP"])
         await saveDiagnostics([], join(TEST_OUTPUT_DIRECTORY, "faults-kept", String(plan.number)));
       if (incident.problems.length > 0) {
@@ -125,8 +117,6 @@ async function runClusterIncidents(
       // An error while pruning counts against the next incident.
       const failed = firstIncident + incidents.length;
       console.log(`${failed} ${shape} FAILED: ${text}`);
-      if (process.env["LEDGER"])
-        appendToFaultLedger([buildUnfinishedLedgerEntry(plan, describeOrigin(failed), text)]);
       await saveDiagnostics([text]);
       return { passed: false, incidents };
     }
