@@ -24,14 +24,14 @@ import { formatTestSummary, formatTestTotals } from "./summary";
 
 const { ONLY = "", SHARD = "", REPEAT = "", RESUME, MINUTES } = process.env;
 
-/** Returns the results if every step has passed, and otherwise sets the exit code. */
+/** Returns the results if every step has passed, and otherwise sets the exit code. Only the first lane uses the sandbox. */
 async function runSteps(
   lanes: readonly (readonly TestStep[])[],
   directory: string,
   describeCommit: () => string,
 ): Promise<readonly RecordedStepResult[] | undefined> {
   // Several of the commands under test read variables with the same names.
-  for (const name of ["ONLY", "RESUME", "MINUTES", "MAKEFLAGS", "QUICK_TESTS"])
+  for (const name of ["ONLY", "RESUME", "MINUTES", "MAKEFLAGS", "MAKELEVEL", "QUICK_TESTS"])
     Reflect.deleteProperty(process.env, name);
   const deadline = Date.now() + Number(MINUTES || Infinity) * 60_000;
   if (Number.isNaN(deadline)) throw new Error(`MINUTES must be a number; got "${MINUTES}"`);
@@ -42,11 +42,14 @@ async function runSteps(
   const options = {
     directory,
     describeCommit,
-    diagnostics: FAILURE_DIAGNOSTICS_DIR,
     isOutOfTime: () => Date.now() > deadline,
     print: console.log,
   };
-  const outcomes = await Promise.all(lanes.map((steps) => runResumableSteps(steps, options)));
+  const outcomes = await Promise.all(
+    lanes.map((steps, at) =>
+      runResumableSteps(steps, { ...options, ...(at === 0 && { diagnostics: FAILURE_DIAGNOSTICS_DIR }) }),
+    ),
+  );
   const [results, notRun] = [outcomes.flatMap((one) => one.results), outcomes.flatMap((one) => one.notRun)];
   const totalMinutes = (Date.now() - startedAtMs) / 60_000;
   console.log(["\n== summary", ...formatTestSummary(results, totalMinutes)].join("\n"));

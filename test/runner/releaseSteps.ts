@@ -3,7 +3,7 @@
  * generated tests, the upgrade and the endurance test. The long campaigns are divided, so that an interruption loses
  * little.
  */
-import { LAST_BASIC_SEED } from "../sim/schedule";
+import { LAST_PROCESS_SEED } from "../sim/schedule";
 import { defineMakeStep, defineProjectStep, PREVIOUS_RELEASE } from "./longSteps";
 import { defineBackgroundStep, type TestStep } from "./steps";
 
@@ -17,7 +17,7 @@ const defineBackgroundMakeStep = (args: string): TestStep =>
 /** These need no servers, and take the CPU time in which the other steps wait. */
 const listBackgroundSteps = (): TestStep[] => [
   ...Array.from({ length: SIMULATION.parts }, (_, part) => {
-    const from = LAST_BASIC_SEED + 1 + part * SIMULATION.schedules;
+    const from = LAST_PROCESS_SEED + 1 + part * SIMULATION.schedules;
     return defineBackgroundMakeStep(`test-sim SCHEDULES=${SIMULATION.schedules} FROM=${from}`);
   }),
   defineBackgroundMakeStep("test-mutants"),

@@ -2,7 +2,7 @@
 import { readInstancePods, type ClusterRef } from "./read";
 import { kubectl } from "../../../sandbox/kube";
 
-/** An agent that waits this long for a core twice loses its lease (docs/benchmarks.md). */
+/** An agent that waits this long for a core twice loses its lease. */
 export const STARVED_MS = 250;
 
 /** Reads the scheduling delays that the agents log (agent/runtime/stalls.ts). */

@@ -55,7 +55,7 @@ describe("scaling under load", () => {
         expect(removed.map(({ message }) => message.split(" ")[1]).sort()).toEqual(["shop-3", "shop-4"]);
         expect(await listClusterClaims(SHOP_CLUSTER)).toContain("persistentvolumeclaim/data-shop-3-0");
         // Switch to a member that was primary before the scaling: it must not wait for anything from the
-        // removed members. On two cores, scaling may have cost `second` its lease (docs/benchmarks.md). In
+        // removed members. On two cores, scaling may have cost `second` its lease. In
         // that case `first` is already the primary, and `second` serves equally well as the target.
         const { primary } = getPrimaryAndTerm(await ensureHealthyCluster());
         const again = Date.now();
