@@ -107,9 +107,15 @@ export class SimulatedController {
         sim.trace?.(`the controller adopts cluster ${clusterId}`);
       }
       if (this.findDesiredMember(member.name) !== undefined) member.ensurePod();
-      else if (leader !== undefined && this.hasCurrentIntent(leader) && !sim.inConfiguration(leader, member))
-        member.deletePodAndVolume();
+      else if (leader !== undefined && this.hasRemoved(leader, member)) member.deletePodAndVolume();
     }
+  }
+
+  /** Mirrors `findMemberRemovalBlocker`, which also waits for the end of the change. */
+  private hasRemoved(leader: SimulatedMember, member: SimulatedMember): boolean {
+    const role = leader.agent?.state.role;
+    const isPending = role?.role === "leader" && role.change?.member === member.memberId;
+    return this.hasCurrentIntent(leader) && !this.sim.inConfiguration(leader, member) && !isPending;
   }
 
   /** A member with an outdated intent may still add or remove a voter. */

@@ -156,13 +156,13 @@ export function generateSimulatedFaults(
 export function generatePowerFaults(
   random: SeededRandom,
   others: readonly SimulatedFault[],
-  members: number,
+  { members, lastStartMs }: { readonly members: number; readonly lastStartMs: number },
 ): SimulatedFault[] {
   return (["losePowerEverywhere", "losePowerAndVolumes"] as const).flatMap((kind) => {
     const { startMs, round } = random.pick(others);
     const fault = { kind, round, memberIndex: random.int(members), durationMs: random.between(200, 2_500) };
     return random.chance(0.5)
-      ? [{ ...fault, startMs: Math.max(0, startMs + random.between(-300, 500)) }]
+      ? [{ ...fault, startMs: Math.min(lastStartMs, Math.max(0, startMs + random.between(-300, 500))) }]
       : [];
   });
 }

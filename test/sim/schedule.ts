@@ -105,7 +105,9 @@ function drawFaults(sim: ClusterSimulation, seed: number, random: SeededRandom):
     ...generateSimulatedFaults(random, members, { spanMs: SPAN_MS, includesNewKinds }),
     ...(includesNewKinds ? drawSecondRound(new SeededRandom(seed ^ 0x2_5eed), members) : []),
   ];
-  return sim.durability === "disk" ? [...faults, ...generatePowerFaults(random, faults, members)] : faults;
+  return sim.durability === "disk"
+    ? [...faults, ...generatePowerFaults(random, faults, { members, lastStartMs: SPAN_MS + 500 })]
+    : faults;
 }
 
 /**

@@ -166,8 +166,9 @@ const getRecentAbortedClones = (
 /** A new leader may have what the previous one did not, so the member retries immediately. */
 export function resetCloneBackoff(state: RaftState): RaftState {
   const { abortedClones } = state;
-  if (state.durable.recoverable === true) return withDeadlines(state, { retry: undefined });
-  if (abortedClones === undefined) return state;
+  const { recoverable, cloning } = state.durable;
+  if (recoverable === true) return withDeadlines(state, { retry: undefined });
+  if (abortedClones === undefined) return cloning ? withDeadlines(state, { retry: undefined }) : state;
   return withDeadlines({ ...state, abortedClones: { ...abortedClones, count: 0 } }, { retry: undefined });
 }
 
