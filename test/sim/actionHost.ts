@@ -16,6 +16,8 @@ export interface SimulatedActionHost {
   getInstanceName(memberId: string): string;
   /** Called before the agent learns that the action has finished. */
   onReplicationStarted(target: { readonly name: string; readonly term: RaftTerm }): void;
+  /** Reports a step of an action that continues. */
+  emit(event: MysqldActionEvent): void;
   onWritable(term: RaftTerm): void;
   onExcluded(member: string, out: boolean): void;
   /** @throws SimulatedDataLossError */

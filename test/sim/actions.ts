@@ -160,6 +160,7 @@ function* drain(host: SimulatedActionHost, term: RaftTerm): SimulatedActionSteps
   yield random.between(0.5, 5);
   mysqld.offline = true;
   mysqld.disconnectClients();
+  host.emit({ type: "closedForDrain", term });
   if (mysqld.volume.relayLog.length > 0) disableSemiSyncOrKill(host);
   mysqld.isApplierRunning = true;
   if (bugs.has("drainSkipped")) return [{ type: "drained", term }];

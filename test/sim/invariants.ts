@@ -274,6 +274,14 @@ export class InvariantChecker {
     if (missing !== undefined) this.fail("I11", `${who}, which holds ${missing.gtid} that the winner lacks`);
   }
 
+  /** I7: the primary's clients must not reach a mysqld that still serves as a replica. */
+  checkPublication(member: string, term: number): void {
+    this.checkCount++;
+    const { isUp, offline } = this.truth.mysqld(member);
+    if (isUp && !offline && this.writableTermByMember.get(member)?.term !== term)
+      this.fail("I7", `${member} is published in term ${term} while it accepts readers`);
+  }
+
   /** I1, I5: called just before the primary of `term` disables offline_mode. */
   checkPrimaryOpening(member: string, term: number): void {
     this.checkCount++;

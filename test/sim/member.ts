@@ -434,6 +434,7 @@ export class SimulatedMember {
         getInstanceName,
         onReplicationStarted: (target) => checker.checkReplicationStart(name, target.name, target.term),
         onExcluded: (memberId, out) => checker.recordExclusion(name, memberId, out),
+        emit: (event) => this.agent?.post(event),
         onWritable: (term) => checker.checkPrimaryOpening(name, term),
         assertData: () => this.assertData(),
         chooseActionFault: (verb) => this.chooseActionFault(verb),
@@ -447,7 +448,10 @@ export class SimulatedMember {
       suspendMysqld: () => this.suspendMysqld(),
       probeVoters: (...request) => this.probeVoters(...request),
       setWatchdog: (armed) => this.setWatchdog(armed),
-      publishPrimary: (term) => sim.publishPrimary(name, term),
+      publishPrimary: (term) => {
+        checker.checkPublication(name, term);
+        sim.publishPrimary(name, term);
+      },
       setGate: (open) => (this.gateOpen = open),
       emitEvent: (event) => sim.events.push({ member: name, at: clock.now, event }),
       exit: (clean) => this.onExit(clean),

@@ -33,6 +33,8 @@ export type MysqldActionEvent =
    */
   | { readonly type: "fenced"; readonly term: RaftTerm; readonly killed: boolean }
   | { readonly type: "closedAhead"; readonly term: RaftTerm }
+  /** The drain has closed mysqld to clients, and continues. */
+  | { readonly type: "closedForDrain"; readonly term: RaftTerm }
   | { readonly type: "drained"; readonly term: RaftTerm }
   | { readonly type: "armed"; readonly term: RaftTerm }
   | { readonly type: "barrierAcked"; readonly term: RaftTerm }

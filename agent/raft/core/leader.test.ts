@@ -39,17 +39,7 @@ describe("winning an election", () => {
       "persist",
       `send heartbeat ${MEMBER_B}`,
       `send heartbeat ${MEMBER_C}`,
-      "publish", // The nodes' proxies work in parallel with the promotion.
     ]);
-    const late = { ...state, health: { ...state.health, lagMs: 5_000 } };
-    const vote = {
-      type: "voteReply",
-      clusterId: RAFT_CLUSTER_ID,
-      from: MEMBER_B,
-      term: 7,
-      granted: true,
-    } as const;
-    expect(summariseStep(deliverMessage(late, vote))).not.toContain("publish");
     expect(after.durable).toMatchObject({ lastWonTerm: 7, mayHaveTail: true, config: { term: 7 } });
     expect(listSentMessages(actions)[0]).toMatchObject({ receivable: false, open: false });
     expect(getNextTimerDeadline(after)).toBe(SAMPLE_NOW_MS + SAMPLE_RAFT_TUNING.heartbeatMs);
@@ -62,6 +52,15 @@ describe("promotion", () => {
       { phase, ...more },
       { state: { role: sampleLeaderRole({ phase, ...more }), writable: phase !== "draining" } },
     );
+
+  test("the winner is published once mysqld rejects clients, unless its drain will be long", () => {
+    const closed = { type: "closedForDrain", term: 7 } as const;
+    const state = at("draining");
+    expect(summariseStep(applyEvent(state, closed))).toEqual(["publish"]);
+    expect(summariseStep(applyEvent(state, { ...closed, term: 6 }))).toEqual([]);
+    const late = { ...state, health: { ...state.health, lagMs: 5_000 } };
+    expect(summariseStep(applyEvent(late, closed))).toEqual([]);
+  });
 
   test("semi-sync is armed only after the drain, and from then on mysqld counts as writable", () => {
     const [after, actions] = applyEvent(at("draining"), { type: "drained", term: 7 });

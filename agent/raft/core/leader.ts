@@ -26,7 +26,6 @@ import {
   yieldIfStallingRepeatedly,
 } from "./transfer";
 import type {
-  RaftAction,
   CandidateRole,
   ElectionCause,
   HeartbeatReply,
@@ -38,9 +37,6 @@ import type {
   RaftStepResult,
   ElectionTuning,
 } from "./types";
-
-/** A winner with less lag finishes draining before the node proxies route clients to it. */
-const MAX_LAG_FOR_EARLY_PUBLISH_MS = 500;
 
 export const ELECTION_REASONS: Readonly<Record<ElectionCause, string>> = {
   "leader-silent": "the previous primary stopped responding",
@@ -111,16 +107,8 @@ export function becomeLeader(
       [],
     ],
     (current) => sendHeartbeats(current, input),
-    (current) => [current, publishEarlyIfCaughtUp(current)],
   );
 }
-
-/**
- * The API server and the node proxies take about as long as the promotion, so they work in parallel with it.
- * This is skipped before a long drain, when rejected logins would use the CPU that the applier needs.
- */
-const publishEarlyIfCaughtUp = ({ health, durable: { term } }: RaftState): RaftAction[] =>
-  health.lagMs <= MAX_LAG_FOR_EARLY_PUBLISH_MS ? [{ do: "publish", term }] : [];
 
 export function onHeartbeatReply(
   state: RaftState,

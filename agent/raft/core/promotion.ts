@@ -39,6 +39,21 @@ import type {
   RaftStepResult,
 } from "./types";
 
+/** A winner with less lag finishes draining before the node proxies route clients to it. */
+const MAX_LAG_FOR_EARLY_PUBLISH_MS = 500;
+
+/**
+ * Until now, mysqld served readers, and would have given the primary's clients stale rows (I7). A long drain is not
+ * published, because rejected logins would use the CPU that the applier needs.
+ */
+export function onClosedForDrain(state: RaftState): RaftStepResult {
+  const { role, health, durable } = state;
+  const isDraining = role.role === "leader" && role.phase === "draining";
+  return isDraining && health.lagMs <= MAX_LAG_FOR_EARLY_PUBLISH_MS
+    ? [state, [{ do: "publish", term: durable.term }]]
+    : withoutActions(state);
+}
+
 export function onPromotionStepDone(
   state: RaftState,
   result: "drained" | "armed" | "barrierAcked" | "opened",

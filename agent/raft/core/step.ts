@@ -40,7 +40,7 @@ import {
   reconcileMembership,
 } from "./membership";
 import { getFlagsAfterPowerLoss, onDataRecovered, onDataUnrecoverable } from "./powerLoss";
-import { advancePromotion, onPromotionStepDone, onPromotionFailed } from "./promotion";
+import { advancePromotion, onClosedForDrain, onPromotionStepDone, onPromotionFailed } from "./promotion";
 import {
   onDataLost,
   onGtidsReset,
@@ -241,6 +241,7 @@ const eventHandlers: EventHandlers = {
     ),
   ),
   closedAhead: ifCurrentTerm((state, _event, input) => onSwitchoverTargetClosed(state, input)),
+  closedForDrain: ifCurrentTerm(onClosedForDrain),
   drained: ifCurrentTerm((state, _event, input) => onPromotionStepDone(state, "drained", input)),
   armed: ifCurrentTerm((state, _event, input) => onPromotionStepDone(state, "armed", input)),
   barrierAcked: ifCurrentTerm((state, _event, input) => onPromotionStepDone(state, "barrierAcked", input)),

@@ -11,12 +11,14 @@ const throwIfTimeoutTooShort = (sql: string, limitMs = Infinity): void => {
   if (limitMs < 2_000) throw new QueryTimeoutError(sql, limitMs);
 };
 
-test("a drain tolerates slow responses while it disconnects clients", async () => {
+test("a drain tolerates slow responses, and reports that mysqld is closed only once it is", async () => {
+  const steps: string[] = [];
   const secrets = { system: { username: "porpoise", password: "" } };
   const session = {
     query: (): Promise<unknown[]> => Promise.resolve([]),
     batch: async ([first = ""]: readonly string[], limitMs?: number): Promise<unknown[]> => {
       throwIfTimeoutTooShort(first, limitMs);
+      if (first.startsWith("SET")) steps.push(first);
       return [[{ offline: 0 }], []];
     },
   };
@@ -31,9 +33,11 @@ test("a drain tolerates slow responses while it disconnects clients", async () =
     server,
     session,
     term: 3,
+    emit: ({ type }: { type: string }) => steps.push(type),
     throwIfSuperseded: () => undefined,
   } as unknown as MysqldActionContext;
   expect(await drainRelayLog(context, { name: "drain" })).toEqual({ type: "drained", term: 3 });
+  expect(steps).toEqual(["SET GLOBAL offline_mode=ON", "closedForDrain"]);
 });
 
 test("retries killing an applier worker after a timeout", async () => {

@@ -35,14 +35,15 @@ export const drainRelayLog: MysqldActionHandler<"drain"> = async (context) => {
   await removeRemoteChannelIfPresent(context, results[0]);
   const sets = parseReplicaGtidSets(results);
   // No lease depends on this step, so it gets the applier's long timeout. Another election would cost more.
-  const closed = server.loginHold.areHeld
-    ? Promise.resolve()
-    : closeMysqldToClients(server, "drain", server.limits.drainStallMs);
+  const close = async (): Promise<void> => {
+    if (!server.loginHold.areHeld) await closeMysqldToClients(server, "drain", server.limits.drainStallMs);
+    context.emit({ type: "closedForDrain", term });
+  };
   // A partly received transaction holds its locks for as long as the applier runs.
   const stop = (): Promise<void> => stopReplicationThreads(session, server.session("stopper"));
-  if (!hasUnappliedTransactions(sets)) await Promise.all([closed, stop()]);
+  if (!hasUnappliedTransactions(sets)) await Promise.all([close(), stop()]);
   else {
-    await closed; // Readers hold locks that the applier would wait for.
+    await close(); // Readers hold locks that the applier would wait for.
     context.throwIfSuperseded();
     await disableSemiSyncSource(context);
     await context.batch([REMOVE_COMMIT_SIZE_LIMIT_SQL, START_APPLIER_SQL]);
