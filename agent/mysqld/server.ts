@@ -187,6 +187,10 @@ export class MysqldServer {
   private readonly connectionKiller = new MysqlConnectionKiller({
     pid: () => this.pid,
     controlSession: () => this.session(CONTROL),
+    onDeadlocked: () => {
+      this.options.log("killing mysqld, because it has stopped responding to the agent");
+      void this.kill();
+    },
   });
   private readonly adminSocket: AdminSocketRelay;
   private exitSuppressionDepth = 0;

@@ -117,8 +117,8 @@ export class DynamicOptionManager {
   }
 
   /**
-   * This runs in the action queue, because setting the option during START REPLICA makes mysqld hang
-   * permanently and stop accepting connections (MySQL 9.7.4).
+   * This runs in the action queue, because setting the option during START REPLICA can deadlock mysqld
+   * (mysql.md, Starting replication).
    */
   private setMaxBinlogSize(): void {
     const { server, desiredOptions } = this;

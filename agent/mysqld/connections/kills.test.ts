@@ -7,15 +7,28 @@ const agent = (Id: number, State = "init"): SqlRow => ({ Id, User: "porpoise", C
 
 /** Fakes a mysqld with these sessions. It responds, and honours KILL, while `answers` is set. */
 function createFakeMysqld(...sessions: SqlRow[]) {
-  const mysqld = { pid: PID as number | undefined, answers: true, sessions, killed: [] as number[] };
+  const mysqld = {
+    pid: PID as number | undefined,
+    answers: true,
+    failsAfterMs: 0,
+    sessions,
+    killed: [] as number[],
+  };
   const query = (sql: string): Promise<readonly SqlRow[]> => {
-    if (!mysqld.answers) return Promise.reject(new Error("no answer within 2000 ms"));
+    if (!mysqld.answers)
+      return new Promise((_, reject) =>
+        setTimeout(() => reject(new Error("no answer")), mysqld.failsAfterMs),
+      );
     const id = Number(/^KILL CONNECTION (\d+)$/.exec(sql)?.[1]);
     if (id > 0) mysqld.killed.push(id);
     mysqld.sessions = mysqld.sessions.filter(({ Id, State }) => Id !== id || State !== "init");
     return Promise.resolve(mysqld.sessions);
   };
-  const kills = new MysqlConnectionKiller({ pid: () => mysqld.pid, controlSession: () => ({ query }) });
+  const kills = new MysqlConnectionKiller({
+    pid: () => mysqld.pid,
+    controlSession: () => ({ query }),
+    onDeadlocked: () => (mysqld.pid = undefined),
+  });
   let isSettled = false;
   const settled = (): void => void kills.waitUntilSettled().then(() => (isSettled = true));
   return { mysqld, kills, settled, isSettled: () => isSettled };
@@ -63,6 +76,20 @@ test("rejects the wait for killed statements if mysqld never responds", async ()
     expect(kills.waitUntilSettled()).rejects.toThrow("may still run"),
     vi.advanceTimersByTimeAsync(10_000),
   ]);
+  mysqld.pid = undefined;
+});
+
+test.each([
+  { name: "ends a mysqld that times out for 30 s", failsAfterMs: 2_000, pid: undefined },
+  { name: "spares a mysqld that refuses connections, as in a long shutdown", failsAfterMs: 0, pid: PID },
+])("$name", async ({ failsAfterMs, pid }) => {
+  const { mysqld, kills } = createFakeMysqld(agent(3));
+  Object.assign(mysqld, { answers: false, failsAfterMs });
+  kills.kill(3);
+  await vi.advanceTimersByTimeAsync(29_000);
+  expect(mysqld.pid).toBe(PID);
+  await vi.advanceTimersByTimeAsync(6_000);
+  expect(mysqld.pid).toBe(pid);
   mysqld.pid = undefined;
 });
 

@@ -23,17 +23,23 @@ const MAX_POLL_MS = 50;
 const RETRY_MS = 20;
 /** This equals the time for which a drain may make no progress. */
 const SETTLE_TIMEOUT_MS = 10_000;
+/** KILL and SHOW PROCESSLIST need no disk, so a mysqld that answers neither for this long is deadlocked. */
+const DEADLOCKED_AFTER_MS = 30_000;
 
 export interface ConnectionKillerDependencies {
   /** Returns undefined if mysqld is not running. */
   pid(): number | undefined;
   controlSession(): Pick<MysqlSession, "query">;
+  /** Must end mysqld, because nothing else can show that the statements are gone. */
+  onDeadlocked(): void;
 }
 
 export class MysqlConnectionKiller {
   private readonly pendingKills = new Set<Promise<void>>();
   /** Connection ids only grow, so a lower id predates this agent. */
   private firstOwnId = Infinity;
+  /** The first timeout since mysqld last listed its sessions. */
+  private firstTimeout: { readonly pid: number; readonly at: number } | undefined;
 
   constructor(private readonly mysqld: ConnectionKillerDependencies) {}
 
@@ -74,17 +80,28 @@ export class MysqlConnectionKiller {
   private retryUntilDone(work: (pid: number) => Promise<void>): Promise<void> {
     const retry = async (pid = this.mysqld.pid()): Promise<void> => {
       while (pid !== undefined && this.mysqld.pid() === pid) {
+        const startedAt = performance.now();
         const isDone = await work(pid).then(
           () => true,
           () => false,
         );
         if (isDone) return;
+        // A server that is shutting down refuses connections at once, and may take as long as it needs.
+        if (performance.now() - startedAt > QUERY_TIMEOUT_MS / 2) this.onTimeout(pid);
         await sleep(RETRY_MS);
       }
     };
     const done = retry();
     this.pendingKills.add(done);
     return done.finally(() => this.pendingKills.delete(done));
+  }
+
+  private onTimeout(pid: number): void {
+    const now = performance.now();
+    if (this.firstTimeout?.pid !== pid) this.firstTimeout = { pid, at: now };
+    if (now - this.firstTimeout.at < DEADLOCKED_AFTER_MS || this.mysqld.pid() !== pid) return;
+    this.firstTimeout = undefined;
+    this.mysqld.onDeadlocked();
   }
 
   /** A commit that waits for its acknowledgement outlives its KILL, but has nothing left to do. */
@@ -100,8 +117,8 @@ export class MysqlConnectionKiller {
   }
 
   private async list(): Promise<ProcesslistRow[]> {
-    return (await this.mysqld.controlSession().query("SHOW PROCESSLIST", QUERY_TIMEOUT_MS)).map(
-      parseProcesslistRow,
-    );
+    const rows = await this.mysqld.controlSession().query("SHOW PROCESSLIST", QUERY_TIMEOUT_MS);
+    this.firstTimeout = undefined;
+    return rows.map(parseProcesslistRow);
   }
 }

@@ -88,11 +88,14 @@ export class MysqldActionRunner {
   }
 
   /**
-   * Queues other work on the receiver or applier behind the actions. Errors are logged with `failureMessage`.
+   * Queues other work on the receiver or applier behind the actions. It also waits for the statements of a cancelled
+   * action, with which it could deadlock mysqld (mysql.md, Starting replication). Errors are logged with `failureMessage`.
    */
   runInReceiverLane(failureMessage: string, work: (session: MysqlSession) => Promise<void>): void {
     const before = this.lanes.get("receiver") ?? Promise.resolve();
-    const done = before.then(() => work(this.server.session("aside")));
+    const done = before
+      .then(() => this.server.waitForKilledStatements().catch(() => undefined)) // The work is never dropped.
+      .then(() => work(this.server.session("aside")));
     const log = (error: unknown): void =>
       this.server.options.log(failureMessage, { error: getErrorMessage(error) });
     this.lanes.set("receiver", done.catch(log));
