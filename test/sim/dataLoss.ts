@@ -15,6 +15,13 @@ export function tryReserveDataLoss(sim: ClusterSimulation, member: SimulatedMemb
   const wanted = sim.controller.listNames("voter", "witness");
   const staying = config.voters.filter((id) => wanted.includes(getInstanceName(id)));
   if (config.k === 0 || staying.length < 3 || sim.isChangingMembership()) return false;
+  // A configuration that only this member has stored is lost with it.
+  const { term, version } = config;
+  const isStoredElsewhere = sim.members.some(
+    ({ name, durable }) =>
+      name !== member.name && durable.config?.term === term && durable.config.version === version,
+  );
+  if (!isStoredElsewhere) return false;
   // A leader with an outdated intent may remove another voter.
   if (!sim.members.every((one) => one.isPodAbsent || sim.controller.hasCurrentIntent(one))) return false;
   if (config.witnesses.length > 0 && !sim.areAllVotersResponsive()) return false; // An unresponsive voter may be removed next.
