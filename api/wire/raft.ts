@@ -129,7 +129,12 @@ export const RAFT_MESSAGE_SCHEMAS = {
   /** The first configuration. Only a member without a configuration accepts it. */
   bootstrap: objectSchema({ type: literal("bootstrap"), ...ENVELOPE, config: CONFIGURATION }),
 
-  preVote: objectSchema({ type: literal("preVote"), ...CANDIDACY }),
+  preVote: objectSchema({
+    type: literal("preVote"),
+    ...CANDIDACY,
+    /** The candidate's configuration, for a member that has missed the addition of either of them. */
+    config: maybe(CONFIGURATION),
+  }),
   vote: objectSchema({ type: literal("vote"), ...CANDIDACY }),
 
   preVoteReply: objectSchema({

@@ -84,8 +84,8 @@ test("shrinks a failing schedule to the faults needed to reproduce it", () => {
 /** These schedules found bugs in the agent or in the simulation. */
 const REGRESSION_SEEDS = [
   115_926, 125_228, 172_595, 233_230, 247_361, 253_947, 269_960, 276_450, 285_285, 337_171, 362_236, 434_598,
-  436_293, 441_591, 442_306, 467_667, 488_091, 514_857, 519_369, 519_970, 522_473, 527_218, 560_179, 582_819,
-  589_715,
+  436_293, 441_591, 442_306, 467_667, 488_091, 514_857, 519_369, 519_970, 522_473, 527_218, 554_466, 560_179,
+  582_819, 589_715,
 ];
 
 test("every seed that failed in a recorded run now passes", () => {

@@ -22,13 +22,14 @@ import { becomeLeader } from "./leader";
 import { getStalledLeaderDeadline, isWaitingForStalledLeader, postponeElection } from "./leaderStall";
 import { shouldAwaitRemainingVoters, getFailoverWaitDeadline } from "./lossy";
 import { getMaxVotePromiseMs } from "./votePromise";
-import { enterTerm, mayLeaderBeAlive, resetElectionTimer } from "./term";
+import { enterTerm, isFromVoter, mayLeaderBeAlive, resetElectionTimer } from "./term";
 import { recordLeaderlessVoter } from "./startWithTail";
-import { canBeCandidate } from "./vote";
+import { canBeCandidate, onPreVoteRequest } from "./vote";
 import type {
   CandidateRole,
   RaftStepInput,
   PreVoteReply,
+  PreVoteRequest,
   RaftState,
   RaftStepResult,
   RaftTerm,
@@ -100,9 +101,24 @@ export function requestPreVotes(state: RaftState, input: RaftStepInput): RaftSte
   const logSummary = buildLogSummary(durable, state.received);
   const next: RaftState = { ...state, role: withVote({ ...role, logSummary }, durable.memberId) };
   const requests = listOtherVoters(next).map((to) =>
-    buildSendAction(next, to, { type: "preVote", ...buildVoteRequestFields(next, role, logSummary) }),
+    buildSendAction(next, to, {
+      type: "preVote",
+      ...buildVoteRequestFields(next, role, logSummary),
+      config: durable.config,
+    }),
   );
   return chainSteps([next, requests], (current) => countPreVotes(current, input));
+}
+
+/** A member that has missed an addition would otherwise ignore the candidate, and never hear of it from a leader. */
+export function onPreVote(state: RaftState, request: PreVoteRequest, input: RaftStepInput): RaftStepResult {
+  const { config, clusterId, transfer } = request;
+  const isUnexpected = state.durable.config !== undefined && !(isVoter(state) && isFromVoter(state, request));
+  const learnt =
+    config !== undefined && isUnexpected && !mayLeaderBeAlive(state, transfer, input)
+      ? adoptNewerConfig(state, clusterId, config, input)
+      : withoutActions(state);
+  return chainSteps(learnt, (current) => onPreVoteRequest(current, request, input));
 }
 
 export function onPreVoteReply(state: RaftState, reply: PreVoteReply, input: RaftStepInput): RaftStepResult {

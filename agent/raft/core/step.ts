@@ -9,6 +9,7 @@ import {
   requestPreVotes,
   requestVotes,
   onElectionTimeout,
+  onPreVote,
   onPreVoteReply,
   onTimeoutNow,
   onVoteReply,
@@ -81,13 +82,7 @@ import {
 import { onLeaderWaitTimeout, onQuorumRecoveryPlanned } from "./startWithTail";
 import { onKeepAlive, onKeepAliveReply } from "./keepAlive";
 import { markSwitchoverTargetReady, onSwitchoverTargetClosed } from "./prepareSwitchover";
-import {
-  replyToPendingPreVotes,
-  continuePendingVote,
-  decidePendingVote,
-  onPreVoteRequest,
-  onVoteRequest,
-} from "./vote";
+import { replyToPendingPreVotes, continuePendingVote, decidePendingVote, onVoteRequest } from "./vote";
 import type {
   RaftAction,
   RaftEvent,
@@ -286,7 +281,7 @@ const eventHandlers: EventHandlers = {
 const messageHandlers: MessageHandlers = {
   hello: onHelloMessage,
   bootstrap: onBootstrapMessage,
-  preVote: onPreVoteRequest,
+  preVote: onPreVote,
   preVoteReply: onPreVoteReply,
   vote: onVoteRequest,
   voteReply: onVoteReply,

@@ -36,22 +36,6 @@ import type {
   VoteRequest,
 } from "./types";
 
-/**
- * A candidate with a newer configuration may be a voter that was added while this member was away. It counts its
- * votes under that configuration.
- */
-function considersRequest(
-  state: RaftState,
-  request: PreVoteRequest | VoteRequest,
-  input: RaftStepInput,
-): boolean {
-  const { config } = state.durable;
-  if (config === undefined || !isVoter(state) || mayLeaderBeAlive(state, request.transfer, input))
-    return false;
-  const candidateConfig = { term: request.configTerm, version: request.configVersion };
-  return isFromVoter(state, request) || isNewerConfig(candidateConfig, config);
-}
-
 /** A pre-vote changes nothing. It is decided from the current set, without stopping the receiver. */
 export function onPreVoteRequest(
   state: RaftState,
@@ -61,7 +45,8 @@ export function onPreVoteRequest(
   // A candidate with an old configuration may not know that it was removed.
   if (isVoter(state) && !isFromVoter(state, request) && getNewerConfig(state, request).config !== undefined)
     return [state, [buildPreVoteReply(state, request, false)]];
-  if (!considersRequest(state, request, input)) return withoutActions(state);
+  if (!isVoter(state) || !isFromVoter(state, request) || mayLeaderBeAlive(state, request.transfer, input))
+    return withoutActions(state);
   if (isWaitingForStalledLeader(state, input)) return withoutActions(state);
   if (request.term <= state.durable.term) return [state, [buildPreVoteReply(state, request, false)]];
   if (votesWithoutSet(state))
@@ -119,7 +104,8 @@ function withdrawPreCandidacy(state: RaftState, input: RaftStepInput): RaftState
 
 /** Fences mysqld and stops the receiver, and replies only when both have finished. */
 export function onVoteRequest(state: RaftState, request: VoteRequest, input: RaftStepInput): RaftStepResult {
-  if (!considersRequest(state, request, input)) return withoutActions(state);
+  if (!isVoter(state) || !isFromVoter(state, request) || mayLeaderBeAlive(state, request.transfer, input))
+    return withoutActions(state);
   if (request.term < state.durable.term) return [state, [buildVoteReply(state, request, false)]];
   const entered = request.term > state.durable.term; // Entering the term already stops the receiver.
   return chainSteps(enterTerm(state, request.term, input), (current) =>
