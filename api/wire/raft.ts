@@ -132,7 +132,7 @@ export const RAFT_MESSAGE_SCHEMAS = {
   preVote: objectSchema({
     type: literal("preVote"),
     ...CANDIDACY,
-    /** The candidate's configuration, for a member that has missed the addition of either of them. */
+    /** The candidate's configuration, for a receiver that has missed its own addition or the candidate's. */
     config: maybe(CONFIGURATION),
   }),
   vote: objectSchema({ type: literal("vote"), ...CANDIDACY }),

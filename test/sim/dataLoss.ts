@@ -1,4 +1,5 @@
 /** Decides whether a member may lose its data now. A loss that no cluster can survive would prove nothing. */
+import { isNewerConfig } from "../../agent/raft/core/logComparison";
 import { getInstanceName } from "../../api/kinds/names";
 import type { SimulatedMember } from "./member";
 import type { ClusterSimulation } from "./simulation";
@@ -16,10 +17,8 @@ export function tryReserveDataLoss(sim: ClusterSimulation, member: SimulatedMemb
   const staying = config.voters.filter((id) => wanted.includes(getInstanceName(id)));
   if (config.k === 0 || staying.length < 3 || sim.isChangingMembership()) return false;
   // A configuration that only this member has stored is lost with it.
-  const { term, version } = config;
   const isStoredElsewhere = sim.members.some(
-    ({ name, durable }) =>
-      name !== member.name && durable.config?.term === term && durable.config.version === version,
+    ({ name, durable }) => name !== member.name && !isNewerConfig(config, durable.config),
   );
   if (!isStoredElsewhere) return false;
   // A leader with an outdated intent may remove another voter.

@@ -111,7 +111,11 @@ export function requestPreVotes(state: RaftState, input: RaftStepInput): RaftSte
 }
 
 /** A member that has missed an addition would otherwise ignore the candidate, and never hear of it from a leader. */
-export function onPreVote(state: RaftState, request: PreVoteRequest, input: RaftStepInput): RaftStepResult {
+export function adoptConfigAndAnswerPreVote(
+  state: RaftState,
+  request: PreVoteRequest,
+  input: RaftStepInput,
+): RaftStepResult {
   const { config, clusterId, transfer } = request;
   const isUnexpected = state.durable.config !== undefined && !(isVoter(state) && isFromVoter(state, request));
   const learnt =

@@ -9,7 +9,7 @@ import {
   requestPreVotes,
   requestVotes,
   onElectionTimeout,
-  onPreVote,
+  adoptConfigAndAnswerPreVote,
   onPreVoteReply,
   onTimeoutNow,
   onVoteReply,
@@ -281,7 +281,7 @@ const eventHandlers: EventHandlers = {
 const messageHandlers: MessageHandlers = {
   hello: onHelloMessage,
   bootstrap: onBootstrapMessage,
-  preVote: onPreVote,
+  preVote: adoptConfigAndAnswerPreVote,
   preVoteReply: onPreVoteReply,
   vote: onVoteRequest,
   voteReply: onVoteReply,
