@@ -23,14 +23,8 @@ const listBackgroundSteps = (): TestStep[] => [
   defineBackgroundMakeStep("test-mutants"),
 ];
 
+/** The campaigns come last, because every fix to the agent means that they must be repeated. */
 const listForegroundSteps = (): TestStep[] => [
-  ...FAULT_CAMPAIGNS.map((members, at) =>
-    defineMakeStep(`test-faults N=50 SEED=${at + 1} MEMBERS=${members}`, 90),
-  ),
-  ...["async", "group"].map((topology) => defineMakeStep(`test-faults SEED=7 TOPOLOGY=${topology}`, 60)),
-  defineMakeStep("test-backup-faults N=30 SEED=1", 90),
-  defineMakeStep("test-proxy-faults N=30 SEED=1", 60),
-  defineMakeStep("test-accounts HISTORIES=30", 90),
   defineMakeStep("test-round-trip CASES=20", 120),
   defineMakeStep("test-fuzz SEED=1 MINUTES=2", 20),
   defineMakeStep("test-model", 90),
@@ -41,6 +35,13 @@ const listForegroundSteps = (): TestStep[] => [
   defineProjectStep("e2e"),
   defineMakeStep(`test-upgrade FROM=${PREVIOUS_RELEASE}`, 60),
   defineMakeStep("test-endurance MINUTES=15 GIB=0.2 POINTS=3", 120),
+  ...FAULT_CAMPAIGNS.map((members, at) =>
+    defineMakeStep(`test-faults N=50 SEED=${at + 1} MEMBERS=${members}`, 90),
+  ),
+  ...["async", "group"].map((topology) => defineMakeStep(`test-faults SEED=7 TOPOLOGY=${topology}`, 60)),
+  defineMakeStep("test-backup-faults N=30 SEED=1", 90),
+  defineMakeStep("test-proxy-faults N=30 SEED=1", 60),
+  defineMakeStep("test-accounts HISTORIES=30", 90),
 ];
 
 /** The lists run concurrently. */
