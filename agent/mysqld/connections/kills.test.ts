@@ -10,12 +10,13 @@ function createFakeMysqld(...sessions: SqlRow[]) {
   const mysqld = {
     pid: PID as number | undefined,
     answers: true,
+    listsSessions: true,
     failsAfterMs: 0,
     sessions,
     killed: [] as number[],
   };
   const query = (sql: string): Promise<readonly SqlRow[]> => {
-    if (!mysqld.answers)
+    if (!mysqld.answers || (!mysqld.listsSessions && sql === "SHOW PROCESSLIST"))
       return new Promise((_, reject) =>
         setTimeout(() => reject(new Error("no answer")), mysqld.failsAfterMs),
       );
@@ -90,6 +91,15 @@ test.each([
   expect(mysqld.pid).toBe(PID);
   await vi.advanceTimersByTimeAsync(6_000);
   expect(mysqld.pid).toBe(pid);
+  mysqld.pid = undefined;
+});
+
+test("spares a mysqld that responds to KILL but is too busy to list its sessions", async () => {
+  const { mysqld, kills } = createFakeMysqld(agent(3));
+  Object.assign(mysqld, { listsSessions: false, failsAfterMs: 2_000 });
+  kills.kill(3);
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect(mysqld.pid).toBe(PID);
   mysqld.pid = undefined;
 });
 

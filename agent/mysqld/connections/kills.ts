@@ -38,7 +38,7 @@ export class MysqlConnectionKiller {
   private readonly pendingKills = new Set<Promise<void>>();
   /** Connection ids only grow, so a lower id predates this agent. */
   private firstOwnId = Infinity;
-  /** The first timeout since mysqld last listed its sessions. */
+  /** The first timeout since mysqld last responded. */
   private firstTimeout: { readonly pid: number; readonly at: number } | undefined;
 
   constructor(private readonly mysqld: ConnectionKillerDependencies) {}
@@ -108,6 +108,7 @@ export class MysqlConnectionKiller {
   private async killAndConfirm(id: number, pid: number): Promise<void> {
     const control = this.mysqld.controlSession();
     await killMysqlConnection((sql) => control.query(sql, QUERY_TIMEOUT_MS), id);
+    this.firstTimeout = undefined;
     for (let polls = 0; ; polls += 1) {
       const found = (await this.list()).find((session) => session.id === id);
       if (found === undefined || countSessionsWaitingForAcks([found]) > 0 || this.mysqld.pid() !== pid)
