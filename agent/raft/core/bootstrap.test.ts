@@ -11,8 +11,9 @@ import {
   listSentMessages,
   SAMPLE_RAFT_TUNING,
   summariseRaftActions,
+  THREE_VOTER_CONFIG,
 } from "../../../test/samples/raft";
-import { applyEvent, receiveHeartbeat } from "../../../test/samples/raftSteps";
+import { applyEvent, deliverMessage, receiveHeartbeat } from "../../../test/samples/raftSteps";
 import {
   createDurableRaftState,
   createInitialRaftState,
@@ -149,5 +150,28 @@ describe("cluster bootstrap", () => {
   test("messages from another cluster are ignored", () => {
     const state = sampleRaftState();
     expect(receiveHeartbeat(state, { clusterId: SERVER_UUID_A })).toEqual([state, []]);
+  });
+});
+
+describe.each([
+  { name: "a witness", witnesses: [MEMBER_C], state: { dataless: true } },
+  { name: "a voter whose mysqld is down", witnesses: [], state: { mysqld: "down" as const } },
+])("a voter has missed the addition of $name", ({ witnesses, state }) => {
+  const before = { ...THREE_VOTER_CONFIG, voters: [MEMBER_A, MEMBER_B] };
+  const after = { ...THREE_VOTER_CONFIG, version: before.version + 1, witnesses };
+  const voter = sampleRaftState({ durable: { config: before } });
+  const added = sampleRaftState({
+    durable: { memberId: MEMBER_C, config: after },
+    state: { ...state, deadlines: { election: SAMPLE_NOW_MS } },
+  });
+  const announce = () => listSentMessages(applyEvent(added, { type: "timer" })[1])[0] as never;
+
+  test("it learns of the addition after the leader is lost", () => {
+    expect(deliverMessage(voter, announce())[0].durable.config).toEqual(after);
+  });
+
+  test("it leaves the matter to a leader that is alive", () => {
+    const [following] = receiveHeartbeat(voter, { config: before });
+    expect(deliverMessage(following, announce())[0].durable.config).toEqual(before);
   });
 });

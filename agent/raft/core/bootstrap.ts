@@ -22,9 +22,10 @@ import {
   isEqualAsJson,
   buildSendAction,
   withoutActions,
+  listOtherVoters,
   listVoters,
 } from "./state";
-import { resetElectionTimer, scheduleImmediateElection } from "./term";
+import { isFromVoter, mayLeaderBeAlive, resetElectionTimer, scheduleImmediateElection } from "./term";
 import type {
   RaftAction,
   BootstrapMessage,
@@ -33,6 +34,7 @@ import type {
   HelloMessage,
   RaftStepInput,
   MemberId,
+  PreVoteRequest,
   RaftState,
   RaftStepResult,
   IntendedMember,
@@ -204,14 +206,40 @@ function findEmptyMember(
 
 export function onBootstrapMessage(
   state: RaftState,
-  { clusterId, config }: BootstrapMessage,
+  message: BootstrapMessage,
   input: RaftStepInput,
 ): RaftStepResult {
+  const { clusterId, config } = message;
   const { durable, intent } = state;
+  if (isVoter(state)) return adoptMissedAddition(state, message, input);
   if (durable.config !== undefined) return adoptNewerConfig(state, clusterId, config, input);
   const includesSelf = intent?.clusterId === clusterId && config.voters.includes(durable.memberId);
   if (!includesSelf || !isEmpty(state)) return withoutActions(state);
   return adoptInitialConfig(state, clusterId, config, input);
+}
+
+/** A voter that cannot be a candidate, such as a witness, sends no pre-vote that would make its addition known. */
+export function announceConfig(state: RaftState): RaftStepResult {
+  const { config } = state.durable;
+  if (config === undefined || !isVoter(state)) return withoutActions(state);
+  return [
+    state,
+    listOtherVoters(state).map((to) => buildSendAction(state, to, { type: "bootstrap", config })),
+  ];
+}
+
+/** Without a leader to tell it, a member that has missed an addition would never count on the new voter. */
+export function adoptMissedAddition(
+  state: RaftState,
+  message: BootstrapMessage | PreVoteRequest,
+  input: RaftStepInput,
+): RaftStepResult {
+  const { clusterId, config } = message;
+  const transfer = message.type === "preVote" ? message.transfer : 0;
+  const isUnexpected = state.durable.config !== undefined && !(isVoter(state) && isFromVoter(state, message));
+  return config !== undefined && isUnexpected && !mayLeaderBeAlive(state, transfer, input)
+    ? adoptNewerConfig(state, clusterId, config, input)
+    : withoutActions(state);
 }
 
 /**

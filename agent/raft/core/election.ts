@@ -1,6 +1,6 @@
 /** The candidate's side of an election: timeout, pre-vote, candidacy and result (protocol.md, Election). */
 import { computeElectionQuorum } from "../../../api/plan/quorum";
-import { adoptNewerConfig } from "./bootstrap";
+import { adoptMissedAddition, adoptNewerConfig, announceConfig } from "./bootstrap";
 import { buildVoteRequestFields, containsGtidText, buildLogSummary } from "./logComparison";
 import {
   runWhilePersisting,
@@ -22,7 +22,7 @@ import { becomeLeader } from "./leader";
 import { getStalledLeaderDeadline, isWaitingForStalledLeader, postponeElection } from "./leaderStall";
 import { shouldAwaitRemainingVoters, getFailoverWaitDeadline } from "./lossy";
 import { getMaxVotePromiseMs } from "./votePromise";
-import { enterTerm, isFromVoter, mayLeaderBeAlive, resetElectionTimer } from "./term";
+import { enterTerm, mayLeaderBeAlive, resetElectionTimer } from "./term";
 import { recordLeaderlessVoter } from "./startWithTail";
 import { canBeCandidate, onPreVoteRequest } from "./vote";
 import type {
@@ -41,8 +41,8 @@ import type {
 export function onElectionTimeout(state: RaftState, input: RaftStepInput): RaftStepResult {
   const next = resetElectionTimer(state, input);
   if (next.intent?.isSwapPending === true) return detachFromLeader(next);
-  if (next.role.role === "leader" || !canBeCandidate(next) || next.intent?.stopped === true)
-    return withoutActions(next);
+  if (next.role.role === "leader" || next.intent?.stopped === true) return withoutActions(next);
+  if (!canBeCandidate(next)) return announceConfig(next);
   if (isWaitingForStalledLeader(next, input))
     return withoutActions(postponeElection(next, getStalledLeaderDeadline(next), input));
   if (isInElectionBackoff(next, input)) return scheduleElectionAfterBackoff(next);
@@ -110,18 +110,12 @@ export function requestPreVotes(state: RaftState, input: RaftStepInput): RaftSte
   return chainSteps([next, requests], (current) => countPreVotes(current, input));
 }
 
-/** A member that has missed an addition would otherwise ignore the candidate, and never hear of it from a leader. */
 export function adoptConfigAndAnswerPreVote(
   state: RaftState,
   request: PreVoteRequest,
   input: RaftStepInput,
 ): RaftStepResult {
-  const { config, clusterId, transfer } = request;
-  const isUnexpected = state.durable.config !== undefined && !(isVoter(state) && isFromVoter(state, request));
-  const learnt =
-    config !== undefined && isUnexpected && !mayLeaderBeAlive(state, transfer, input)
-      ? adoptNewerConfig(state, clusterId, config, input)
-      : withoutActions(state);
+  const learnt = adoptMissedAddition(state, request, input);
   return chainSteps(learnt, (current) => onPreVoteRequest(current, request, input));
 }
 

@@ -44,11 +44,15 @@ describe("a previous leader whose mysqld is down", () => {
   test("repeatedly probes the other voters if no leader makes contact", () => {
     const [after, actions] = asking();
     expect(listSentMessages(actions)).toMatchObject([
+      { type: "bootstrap" },
+      { type: "bootstrap" },
       { type: "preVote", term: 8, standing: { lastTerm: 0, received: "" } },
       { type: "preVote" },
     ]);
     expect(after.deadlines.leaderWait).toBe(next.now);
-    expect(summariseStep(step(after, { type: "timer" }, next))).toEqual(summariseRaftActions(actions));
+    expect(listSentMessages(step(after, { type: "timer" }, next)[1])).toEqual(
+      listSentMessages(actions).slice(2),
+    );
   });
 
   /** Returns the number of probes with these replies after which mysqld starts. */
