@@ -50,3 +50,16 @@ test("no client is blamed for an exit that was not an OOM kill", () => {
   expect(lastEnd?.suspect).toBeUndefined();
   expect(message).toBe("mysqld on shop-0 was terminated. It logged no errors just before.");
 });
+
+test.each([
+  { addedAt: "2026-12-21T14:00:00Z", events: 1 },
+  { addedAt: "2026-12-21T15:00:00Z", events: 0 },
+])("an instance that was added at $addedAt reports $events exits from its volume", ({ addedAt, events }) => {
+  const instance = { name: "shop-0", storedStatefulSet: { metadata: { creationTimestamp: addedAt } } };
+  const change = {
+    before: { members: [{ name: "shop-0" }] },
+    after: { members: [{ name: "shop-0", lastEnd: { at } }] },
+    observed: { instances: [instance] },
+  };
+  expect(buildMysqldExitEvents(change as never)).toHaveLength(events);
+});

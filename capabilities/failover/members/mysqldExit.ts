@@ -65,10 +65,13 @@ export function buildMysqldExitEvents({ before, after, observed }: ClusterStatus
     const former = before?.members?.find((one) => one.name === name);
     // Without a previous status for the member, the exit may be an old one.
     if (former === undefined || lastEnd === undefined || former.lastEnd?.at === lastEnd.at) return [];
+    const instance = observed.instances?.find((one) => one.name === name);
+    // A volume that was kept after a scale-in remembers an exit that has already been reported.
+    const addedAt = instance?.storedStatefulSet?.metadata.creationTimestamp;
+    if (Date.parse(lastEnd.at ?? "") < Date.parse(addedAt ?? "")) return [];
     const { how = "", errors = [], reason } = lastEnd;
     const logged =
       errors.length === 0 ? "It logged no errors just before." : `Last errors: ${errors.join(" | ")}`;
-    const instance = observed.instances?.find((one) => one.name === name);
     const detail = reason === "OutOfMemory" ? explainOomKill(lastEnd, instance) : logged;
     const message = `mysqld on ${name} ${how}. ${detail}`;
     return [{ reason: "MysqldEnded", message: message.slice(0, MAX_EVENT_MESSAGE_LENGTH) }];
