@@ -25,6 +25,13 @@ export function validateScaleInQuorum({ next, previous }: ClusterAdmissionChange
   const joined = status.quorum.alive === 0 ? before.slice(0, status.quorum.voters) : before;
   if (joined.every((member) => remaining.includes(member))) return [];
   const field = { path: findChangedPath(previous, next), changeText: `${before.length} -> ${after.length}` };
+  if (previous.spec.stopped === true && status.quorum.alive === 0)
+    return [
+      rejectField(field.path, "a stopped cluster cannot remove voters", {
+        got: field.changeText,
+        remedy: "Start the cluster first.",
+      }),
+    ];
   const unfit = listUnfitVoters({ ...previous, status });
   return [
     ...requireSpareVoter(status.quorum, unfit, field),

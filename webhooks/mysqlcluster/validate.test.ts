@@ -249,6 +249,14 @@ const rows: ValidationCase[] = [
     ],
   },
   {
+    name: "says to start a stopped cluster before scaling in",
+    previous: withUnreachableMembers({ instances: 3, stopped: true }, "shop-0", "shop-1", "shop-2"),
+    next: buildShopCluster({ instances: 1, stopped: true }),
+    expectedMessages: [
+      "spec.instances: a stopped cluster cannot remove voters; got 3 -> 1. Start the cluster first.",
+    ],
+  },
+  {
     name: "accepts reverting a scale-out that was applied during an outage",
     previous: { ...withUnreachableMembers({ instances: 1 }, "shop-0"), spec: { instances: 2, witness: {} } },
     next: buildShopCluster({ instances: 1 }),

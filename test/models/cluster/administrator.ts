@@ -81,6 +81,11 @@ export class Administrator {
       await this.settle();
       ({ denial } = await this.submit(request));
     }
+    if (denial?.includes("Start the cluster first.")) {
+      await this.edit("MySQLOperation.type", "start", false);
+      await this.settle();
+      ({ denial } = await this.submit(request));
+    }
     if (denial === undefined) this.manifests.set(kind, before && merge(this.manifests.get(kind), spec));
     else if (!isIrreversible) throw new Violation("rule 2, revert rejected", denial);
   }

@@ -86,6 +86,11 @@ test.each<[string, Fields, Command[]]>([
     THREE,
     [change("pod.antiAffinity", "required"), mistake("witness.pod.nodeSelector", { disk: "absent" })],
   ],
+  [
+    "a scale-in that a stopped cluster rejects is accepted after it starts",
+    ONE,
+    [change("instances", 3), edit("MySQLOperation.type", "stop")],
+  ],
 ])("%s", async (_, spec, commands) => {
   const { administrator, violation } = await runSequence(QUICK_FORM, spec, commands);
   expect(violation && administrator.describe(violation)).toBeUndefined();
