@@ -68,7 +68,8 @@ export async function recreateOnOldVolumes(world: World): Promise<void> {
 function inspectRetainedVolumes({ server, agents, ledger }: World): void {
   const clusterId = server.findByName("Secret", "shop-system")?.metadata.annotations?.[ANNOTATION.clusterId];
   for (const { name, durable, data } of agents.volumes)
-    if (durable.clusterId === clusterId && data.openedAs !== clusterId) ledger.checkPrimary(name, data.rows);
+    if (durable.clusterId === clusterId && data.position > 0 && data.openedAs !== clusterId)
+      ledger.checkPrimary(name, data.rows);
 }
 
 async function createWithConsent(world: World, bootstrap: Fields): Promise<void> {

@@ -107,6 +107,11 @@ test.each<[string, string[], Effect[]]>([
     ["restored"],
   ],
   [
+    "a restore whose Job waits for a deleted Secret names it, and continues when it is back",
+    ["restore the cluster to latest, accepting missing commits", "wait 2", "rename the store's Secret"],
+    ["restored"],
+  ],
+  [
     "latest lacks commits only if that is accepted",
     [
       ...["stall the archive", "wait 3", "restore the cluster to latest", "wait for timeouts"],

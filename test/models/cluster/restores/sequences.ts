@@ -6,7 +6,7 @@ import { deleteObject } from "./faults";
 import type { Sequence } from "./generator";
 import { readMessage, type Task } from "./reports";
 import { ROUTINE_WORK, STEPS } from "./steps";
-import { awaitsConclusion, World } from "./world";
+import { awaitsConclusion, buildStoreSecret, World } from "./world";
 
 export interface Outcome {
   readonly sequence: Sequence;
@@ -61,8 +61,10 @@ function findDecision(world: World): (() => unknown) | undefined {
   if (hopeless) return () => deleteObject(world, hopeless);
   const retryDelayMs = findDeletionRetryDelayMs(world);
   if (retryDelayMs !== undefined) return () => world.advance(retryDelayMs);
-  const [, instance] =
-    /kubectl exec (\S+)-0 .* rm -r \S+former/.exec(openRestores.map(readMessage).join("\n")) ?? [];
+  const messages = openTasks.map(readMessage).join("\n");
+  const [, secret] = /secret "(.*?)" not found\. Create the missing Secret/.exec(messages) ?? [];
+  if (secret !== undefined) return () => world.server.store(buildStoreSecret(secret));
+  const [, instance] = /kubectl exec (\S+)-0 .* rm -r \S+former/.exec(messages) ?? [];
   const member = world.agents.findVolume(instance);
   return member && (() => (member.former = undefined));
 }
