@@ -83,6 +83,12 @@ export class Ledger {
     this.restores.get(name)!.report = report;
   }
 
+  /** The administrator has deleted the only volume with the data of a committed swap, before anything served it. */
+  recordLossOfSwappedData(): void {
+    const last = [...this.restores.values()].findLast(({ effect, report }) => effect !== report);
+    if (last) last.report = "toBeLookedUp";
+  }
+
   recordEnd(name: string): void {
     this.restores.get(name)!.lastWriteInReach ??= this.lastWrite;
   }

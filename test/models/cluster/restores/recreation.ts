@@ -67,9 +67,12 @@ export async function recreateOnOldVolumes(world: World): Promise<void> {
 /** Shows the ledger a committed swap that no primary will ever serve, so that its report is still checked. */
 function inspectRetainedVolumes({ server, agents, ledger }: World): void {
   const clusterId = server.findByName("Secret", "shop-system")?.metadata.annotations?.[ANNOTATION.clusterId];
-  for (const { name, durable, data } of agents.volumes)
-    if (durable.clusterId === clusterId && data.position > 0 && data.openedAs !== clusterId)
-      ledger.checkPrimary(name, data.rows);
+  // The other members have yet to clone the data.
+  const voters = agents.volumes.filter(
+    ({ durable }) => durable.clusterId === clusterId && durable.config?.voters.includes(durable.memberId),
+  );
+  if (voters.length === 0) ledger.recordLossOfSwappedData();
+  for (const { name, data } of voters) if (data.openedAs !== clusterId) ledger.checkPrimary(name, data.rows);
 }
 
 async function createWithConsent(world: World, bootstrap: Fields): Promise<void> {

@@ -52,7 +52,8 @@ function findDecision(world: World): (() => unknown) | undefined {
       ? undefined
       : () => runStep(world, "start");
   // A cluster that was re-created with too few instances names the size that brings its voters back.
-  if (cluster.status?.nextStep?.command.includes('"instances":3')) return () => runStep(world, "scale to 3");
+  if (/"instances":[23]/.test(cluster.status?.nextStep?.command ?? ""))
+    return () => runStep(world, "scale to 3");
   const undecided = openRestores.find(awaitsConclusion);
   if (undecided && !readMessage(undecided).includes("spec.conclude"))
     throw new Violation("a message outlasts its wait", readMessage(undecided));
