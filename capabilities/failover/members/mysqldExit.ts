@@ -66,9 +66,7 @@ export function buildMysqldExitEvents({ before, after, observed }: ClusterStatus
     // Without a previous status for the member, the exit may be an old one.
     if (former === undefined || lastEnd === undefined || former.lastEnd?.at === lastEnd.at) return [];
     const instance = observed.instances?.find((one) => one.name === name);
-    // A volume that was kept after a scale-in remembers an exit that has already been reported.
-    const addedAt = instance?.storedStatefulSet?.metadata.creationTimestamp;
-    if (Date.parse(lastEnd.at ?? "") < Date.parse(addedAt ?? "")) return [];
+    if (predatesInstance(lastEnd, instance)) return [];
     const { how = "", errors = [], reason } = lastEnd;
     const logged =
       errors.length === 0 ? "It logged no errors just before." : `Last errors: ${errors.join(" | ")}`;
@@ -77,6 +75,12 @@ export function buildMysqldExitEvents({ before, after, observed }: ClusterStatus
     return [{ reason: "MysqldEnded", message: message.slice(0, MAX_EVENT_MESSAGE_LENGTH) }];
   });
 }
+
+/** A volume that was kept after a scale-in remembers an exit that has already been reported. */
+const predatesInstance = (
+  { at = "" }: NonNullable<LastExit>,
+  instance: ObservedInstance | undefined,
+): boolean => Date.parse(at) < Date.parse(instance?.storedStatefulSet?.metadata.creationTimestamp ?? "");
 
 function explainOomKill({ suspect }: NonNullable<LastExit>, instance: ObservedInstance | undefined): string {
   if (suspect === undefined) return MEMORY_REMEDY;

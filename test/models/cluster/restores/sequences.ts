@@ -62,7 +62,11 @@ function findDecision(world: World): (() => unknown) | undefined {
   if (hopeless) return () => deleteObject(world, hopeless);
   const retryDelayMs = findDeletionRetryDelayMs(world);
   if (retryDelayMs !== undefined) return () => world.advance(retryDelayMs);
-  const messages = openTasks.map(readMessage).join("\n");
+  return findAdvisedRepair(world);
+}
+
+function findAdvisedRepair(world: World): (() => unknown) | undefined {
+  const messages = world.openTasks.map(readMessage).join("\n");
   const [, secret] = /secret "(.*?)" not found\. Create the missing Secret/.exec(messages) ?? [];
   if (secret !== undefined) return () => world.server.store(buildStoreSecret(secret));
   const [, instance] = /kubectl exec (\S+)-0 .* rm -r \S+former/.exec(messages) ?? [];
