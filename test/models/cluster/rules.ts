@@ -105,6 +105,12 @@ export class RuleChecker {
     if (mayFallBack || rollsBack)
       for (const { name } of this.latest.instances)
         this.announcements.push({ action: "restart", instance: name, ignoresWindow: rollsBack });
+    // A plan cannot know that an unfinished switchover will promote an instance that it removes.
+    const isSwitchingOver = this.latest.operations.some(
+      (one) => one.spec.type === "switchover" && isUnfinished(one),
+    );
+    if (isSwitchingOver && warnings.some((line) => line.startsWith("plan: remove:")))
+      this.announcements.push({ action: "switchover", ignoresWindow: true });
     this.isFailbackAnnounced ||= warnings.some((line) => /^plan: .*weight.*switchover/.test(line));
     this.sinceBaseline.requests++;
     this.sinceBaseline.isTroubled ||= isMistake;
