@@ -1,7 +1,13 @@
 import { expect, test } from "vitest";
 import type { WriteLogEntry } from "../kit/clients/outage";
 import { INCIDENT_INTERVAL_MS, planIncidents } from "./plan";
-import { checkRecoveredRows, listUsageTrends, listWriteOutages, type UsageSample } from "./verdict";
+import {
+  checkRecoveredRows,
+  findIncidentAt,
+  listUsageTrends,
+  listWriteOutages,
+  type UsageSample,
+} from "./verdict";
 
 const RUN_MS = 130 * 60_000;
 
@@ -54,4 +60,13 @@ test.each([
     pid: atMs < 3 ? 1 : lastPid,
   }));
   expect(listUsageTrends(samples, 0, 4).map((trend) => trend.problem)).toEqual([problem]);
+});
+
+test("an election belongs to the running incident, although the previous one has only just ended", () => {
+  const [first, second] = planIncidents(1, RUN_MS, INCIDENT_INTERVAL_MS);
+  const incidents = [
+    { ...first, startedAtMs: 0, recoveredAtMs: 5_000 },
+    { ...second, startedAtMs: 5_000, recoveredAtMs: 20_000 },
+  ];
+  expect(findIncidentAt(incidents, 8_000, 10_000)).toBe(incidents[1]);
 });

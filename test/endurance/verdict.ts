@@ -11,13 +11,15 @@ export interface FinishedIncident extends PlannedIncident {
   readonly recoveredAtMs: number;
 }
 
-/** Finds the incident during which something was noticed, at most `graceMs` after the recovery. */
+/** Finds the incident during which something was noticed, at most `graceMs` after the recovery. The later of two counts. */
 export const findIncidentAt = (
   incidents: readonly FinishedIncident[],
   atMs: number,
   graceMs: number,
 ): FinishedIncident | undefined =>
-  incidents.find(({ startedAtMs, recoveredAtMs }) => atMs >= startedAtMs && atMs <= recoveredAtMs + graceMs);
+  incidents.findLast(
+    ({ startedAtMs, recoveredAtMs }) => atMs >= startedAtMs && atMs <= recoveredAtMs + graceMs,
+  );
 
 export interface WriteOutage {
   readonly endedAtMs: number;
