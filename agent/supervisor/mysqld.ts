@@ -327,10 +327,11 @@ export class MysqldChildProcess {
 }
 
 /** Returns text that follows the word "mysqld". The supervisor cannot tell why a lease was not renewed. */
-const describeExit = ({ code, signal, watchdog }: MysqldExit): string =>
-  watchdog
-    ? "was killed because its lease as primary expired: the pod was stalled or cut off from the other members"
-    : `exited unexpectedly: ${signal ?? `code ${code}`}`;
+function describeExit({ code, signal, watchdog }: MysqldExit): string {
+  if (watchdog)
+    return "was killed because its lease as primary expired: the pod was stalled or cut off from the other members";
+  return signal === "dying" ? "exited unexpectedly" : `exited unexpectedly: ${signal ?? `code ${code}`}`;
+}
 
 function yieldToAgent(pid: number): void {
   try {

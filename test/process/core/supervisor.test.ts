@@ -261,6 +261,7 @@ test("reports a dying mysqld before it is reaped while the watchdog is armed, an
   await sendRequest({ do: "arm", armed: true });
   await waitUntil("the exit", () => exit() !== undefined);
   expect(exit()).toMatchObject({ pid, code: null, signal: "dying", wanted: false, watchdog: false });
+  expect(await sendRequest({ do: "state" })).toHaveProperty("state.lastEnd.how", "exited unexpectedly");
   expect(await sendRequest({ do: "gone" })).toMatchObject({ ok: true, state: { armed: false } });
   expect(() => process.kill(pid, 0)).toThrow(/ESRCH/);
   await startMysqld("exec sleep 60");
