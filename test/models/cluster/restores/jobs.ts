@@ -4,7 +4,7 @@ import type { Job } from "../../../../capabilities/backup/jobs/jobs";
 import type { Pod } from "../../../../lib/kube/objects";
 import { merge } from "../../../kit/controller/mergePatch";
 import { NAMESPACE, type ValidatingKube } from "../simulated/apiServer";
-import { recordWarning } from "../simulated/kubelet";
+import { describeMissing, recordWarning } from "../simulated/kubelet";
 import { buildOwnerReferences, isJobPod } from "../simulated/workloads";
 
 /** Takes one step in each moment, and returns the Job's result. */
@@ -50,11 +50,10 @@ export class SimulatedJobs {
     const { server } = this;
     const { metadata, spec, status } = pod;
     if (spec?.nodeName === undefined || status?.phase !== "Pending" || server.isOnLostNode(pod)) return;
-    const missing = spec.volumes?.find(
-      ({ secret }) => secret && !secret.optional && !server.findByName("Secret", secret.secretName),
+    const [missing] = (spec.volumes ?? []).flatMap(({ secret }) =>
+      describeMissing(server, "Secret", secret && { name: secret.secretName, optional: secret.optional }),
     );
-    if (missing)
-      return recordWarning(server, pod, "FailedMount", `secret "${missing.secret!.secretName}" not found`);
+    if (missing !== undefined) return recordWarning(server, pod, "FailedMount", missing);
     const config: unknown = JSON.parse(metadata.annotations![ANNOTATION.job]!);
     const program = this.startProgram(spec.containers[0]!.command!.at(-2)!, config, pod);
     this.processes.set(metadata.uid, { pod, program });

@@ -5,6 +5,7 @@ import type { MySQLBackup } from "../../../../api/kinds/mysqlbackup";
 import { Violation } from "../rules";
 import type { Fields } from "../schema";
 import { deleteObject, endFaults } from "./faults";
+import { listVoterIds } from "./members";
 import { MAX_WAIT_MOMENTS, type World } from "./world";
 
 /** Deletes the cluster if it still exists, and returns whether it is gone. */
@@ -69,7 +70,7 @@ function inspectRetainedVolumes({ server, agents, ledger }: World): void {
   const clusterId = server.findByName("Secret", "shop-system")?.metadata.annotations?.[ANNOTATION.clusterId];
   // The other members have yet to clone the data.
   const voters = agents.volumes.filter(
-    ({ durable }) => durable.clusterId === clusterId && durable.config?.voters.includes(durable.memberId),
+    (one) => one.durable.clusterId === clusterId && listVoterIds(one).includes(one.durable.memberId),
   );
   if (voters.length === 0) ledger.recordLossOfSwappedData();
   for (const { name, data } of voters) if (data.openedAs !== clusterId) ledger.checkPrimary(name, data.rows);

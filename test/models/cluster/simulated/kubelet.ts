@@ -13,7 +13,11 @@ interface Reference {
   readonly optional?: boolean;
 }
 
-function describeMissing(server: ValidatingKube, kind: string, reference: Reference | undefined): string[] {
+export function describeMissing(
+  server: ValidatingKube,
+  kind: string,
+  reference: Reference | undefined,
+): string[] {
   if (!reference || reference.optional === true) return [];
   const { name, key } = reference;
   const object = server.findByName<KubeObject & { readonly data?: Fields }>(kind, name);
