@@ -11,13 +11,12 @@ import type { KubernetesEventText } from "../../agent/topology/dependencies";
 import type { ReplicationTopology } from "../../agent/topology/topology";
 
 export const FAKE_GROUP_CLUSTER_ID = "0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10";
-const SPEED = 20;
-/** An accelerated clock whose timers stop firing when the member's agent has exited. */
+/** A clock whose timers stop firing when the member's agent has exited. */
 export const createFakeMemberClock = (member: FakeGroupMember): ClockPort => ({
-  now: () => performance.now() * SPEED,
+  now: () => performance.now(),
   random: () => 0.5,
   runAfter(ms, callback) {
-    const timer = setTimeout(() => (member.hasAgentExited ? undefined : callback()), ms / SPEED);
+    const timer = setTimeout(() => (member.hasAgentExited ? undefined : callback()), ms);
     return () => clearTimeout(timer);
   },
 });

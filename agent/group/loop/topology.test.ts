@@ -1,5 +1,5 @@
 /** Runs three agents against fake mysqlds and checks their actions and reports. */
-import { afterEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import {
   FAKE_GROUP_CLUSTER_ID,
   createFakeMemberClock,
@@ -8,6 +8,7 @@ import {
 } from "../../../test/samples/fakeGroup";
 import { waitUntil } from "../../../test/kit/waits";
 import type { ClusterIntent } from "../../../api/wire/intent";
+import { MAX_GROUP_REPORT_AGE_MS } from "../core/reports";
 import type { GroupMysqldPort } from "../mysqld/port";
 import { silentLog } from "../../runtime/log";
 import {
@@ -19,13 +20,15 @@ import { createGroupTopology } from "./topology";
 
 const NAMES = ["shop-0", "shop-1", "shop-2"];
 const NEXT = "1b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10";
-const LIMIT_MS = 20_000;
 
 let intent: ClusterIntent;
 const all = new Map<string, FakeGroupMember>();
+// Time is simulated, so that a busy machine cannot make an agent miss a deadline.
+beforeEach(() => void vi.useFakeTimers().setTimerTickMode("nextTimerAsync"));
 afterEach(() => {
   for (const played of all.values()) played.hasAgentExited = true;
   all.clear();
+  vi.useRealTimers();
 });
 
 async function start(): Promise<FakeGroupMember[]> {
@@ -110,7 +113,7 @@ const isMultiPrimary = (member: FakeGroupMember): boolean => member.multiPrimary
 /** Returns the primary and the two secondaries of a healthy group. */
 async function startHealthyGroup(): Promise<FakeGroupMember[]> {
   const members = await start();
-  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  await waitUntil("the group is healthy", isHealthy(members));
   return members;
 }
 
@@ -137,7 +140,7 @@ test("a crashed group primary is replaced, rejoins, and becomes primary again on
   first?.crash();
   await waitUntil("another member is the leader", () => findLeader(members) === second);
   expect(second?.topology.history().lastFailover).toMatchObject({ reason: "leader-silent", term: 3 });
-  await waitUntil("all members have rejoined", isHealthy(members), LIMIT_MS);
+  await waitUntil("all members have rejoined", isHealthy(members));
   expect(second?.topology.selectSwitchoverTarget("shop-0")).toEqual({ to: "shop-0" });
   second?.topology.startSwitchover({ to: "shop-0", reason: "requested by a test" });
   await waitUntil("shop-0 is the leader", () => findLeader(members) === first);
@@ -177,7 +180,7 @@ test("after all members crash, the one with the most transactions bootstraps the
   for (const member of members) member.crash();
   if (third) third.transactionCount += 1;
   await waitUntil("shop-2 is the leader", () => findLeader(members) === third);
-  await waitUntil("all members have rejoined", isHealthy(members), LIMIT_MS);
+  await waitUntil("all members have rejoined", isHealthy(members));
   expect(third?.commands).toEqual(["join", "found"]);
 });
 
@@ -186,7 +189,7 @@ test("a group that fails during a scale-in bootstraps with the votes of the memb
   for (const member of members) member.crash();
   intent = { ...intent, initialised: true, members: intent.members.slice(0, 1) };
   const [first] = members;
-  await waitUntil("shop-0 has bootstrapped again", () => first?.commands.length === 2, LIMIT_MS);
+  await waitUntil("shop-0 has bootstrapped again", () => first?.commands.length === 2);
   await waitUntil("shop-0 is the leader", () => findLeader(members) === first);
   expect(first?.commands).toEqual(["found", "found"]);
 });
@@ -198,10 +201,10 @@ test("a scale-in must be reverted if only a member that is being removed has the
   const original = { ...intent, initialised: true };
   intent = { ...original, members: intent.members.slice(0, 1) };
   const isAdvised = () => members[0].topology.report().phase.includes("restore the previous spec.instances");
-  await waitUntil("shop-0 names the remedy", isAdvised, LIMIT_MS);
+  await waitUntil("shop-0 names the remedy", isAdvised);
   expect(findLeader(members)).toBeUndefined();
   intent = original;
-  await waitUntil("shop-2 is the leader", () => findLeader(members) === members[2], LIMIT_MS);
+  await waitUntil("shop-2 is the leader", () => findLeader(members) === members[2]);
 });
 
 test("a terminating primary switches over before it leaves the group", async () => {
@@ -234,8 +237,8 @@ test("after a replication password rotation, the members rejoin one at a time an
   const members = await startHealthyGroup();
   for (const member of members) member.isPasswordOutdated = true;
   const isRotated = (): boolean => members.every(({ isPasswordOutdated }) => !isPasswordOutdated);
-  await waitUntil("all members have the new password", isRotated, LIMIT_MS);
-  await waitUntil("all members have rejoined", isHealthy(members), LIMIT_MS);
+  await waitUntil("all members have the new password", isRotated);
+  await waitUntil("all members have rejoined", isHealthy(members));
   expect(members.map(({ commands }) => commands)).toEqual([
     ["found", "join"],
     ["join", "join"],
@@ -251,10 +254,10 @@ test("after quorum loss recovery, returning members discard their data and join 
   for (const member of [second, third]) if (member) member.hasAgentExited = true;
   const { recovery } = first?.topology ?? {};
   const isRecoverable = (): boolean => recovery?.getSurvivorState().blocker === undefined;
-  await waitUntil("shop-0 can be recovered", isRecoverable, LIMIT_MS);
+  await waitUntil("shop-0 can be recovered", isRecoverable);
   const clusterId = NEXT;
   recovery?.becomeSoleMember(clusterId);
-  await waitUntil("shop-0 is the leader", () => findLeader(members) === first, LIMIT_MS);
+  await waitUntil("shop-0 is the leader", () => findLeader(members) === first);
   expect(first?.rejectsWrites).toBe(false);
   intent = { ...intent, clusterId, formerClusterIds: [FAKE_GROUP_CLUSTER_ID] };
   for (const member of [second, third])
@@ -262,7 +265,7 @@ test("after quorum loss recovery, returning members discard their data and join 
       member.hasAgentExited = false;
       await startAgent(member);
     }
-  await waitUntil("all members have rejoined", isHealthy(members), LIMIT_MS);
+  await waitUntil("all members have rejoined", isHealthy(members));
   expect(second?.topology.member()).toMatchObject({ clusterId, formerClusterIds: [FAKE_GROUP_CLUSTER_ID] });
   expect(second?.commands).toEqual(["join", "empty", "copy"]);
 });
@@ -292,9 +295,9 @@ test("after an in-place restore, the old group never reopens and its members clo
 
   intent = { ...intent, stopped: false, clusterId: NEXT, formerClusterIds: [FAKE_GROUP_CLUSTER_ID] };
   await waitUntil("the old group has dissolved", () => first.group.members.length === 0);
-  await waitUntil("the restored member accepts writes alone", () => acceptsWrites(restored), LIMIT_MS);
+  await waitUntil("the restored member accepts writes alone", () => acceptsWrites(restored));
   for (const other of others) other.group = restored.group;
-  await waitUntil("all members have rejoined", isHealthy([restored, ...others]), LIMIT_MS);
+  await waitUntil("all members have rejoined", isHealthy([restored, ...others]));
   for (const { commands, publishedTerms } of others)
     expect([commands, publishedTerms]).toEqual([["join", "empty", "copy"], []]);
 });
@@ -313,7 +316,7 @@ test("multi-primary mode gives each member its own AUTO_INCREMENT offset, keeps 
   first?.crash();
   await waitUntil("shop-1 is the leader", () => findLeader(members) === second);
   const hasRejoined = (): boolean => isHealthy(members)() && writers().length === 3;
-  await waitUntil("all members have rejoined", hasRejoined, LIMIT_MS);
+  await waitUntil("all members have rejoined", hasRejoined);
   expect(findLeader(members)).toBe(second);
   second?.topology.startSwitchover({ to: "shop-0", reason: "requested by a test" });
   await waitUntil("shop-0 is the leader", () => findLeader(members) === first);
@@ -341,10 +344,10 @@ test("a group keeps a single primary for as long as it replicates from another s
     },
   });
   intent = { ...intent, initialised: true, writers: "all" };
-  await waitUntil("twenty polls", () => polls >= 20, LIMIT_MS);
+  await waitUntil("twenty polls", () => polls >= 20);
   expect(members.filter(isMultiPrimary).length).toBe(0);
   site.phase = "writes";
-  await waitUntil("three writers", () => members.every(isMultiPrimary), LIMIT_MS);
+  await waitUntil("three writers", () => members.every(isMultiPrimary));
 });
 
 async function setLag(
@@ -442,7 +445,7 @@ test("in multi-primary mode, a member whose backlog contains the row that names 
   const members = await startHealthyGroup();
   const [first, second, third] = members;
   intent = { ...intent, initialised: true, writers: "all" };
-  await waitUntil("three writers", () => members.every(isMultiPrimary), LIMIT_MS);
+  await waitUntil("three writers", () => members.every(isMultiPrimary));
   const { leaderRow } = first.group;
   const { observeGroup } = second.port as GroupMysqldPort;
   second.port.observeGroup = async () => ({
@@ -464,7 +467,7 @@ test("a former primary rejoins the group but rejects clients while writers are r
   await waitForGroupTime(second, 2_000);
   expect(first.offline).toBe(true);
   first.admission = "admit";
-  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  await waitUntil("the group is healthy", isHealthy(members));
 });
 
 test("an open secondary closes once it knows that writers are routed to it", async () => {
@@ -485,7 +488,7 @@ test.each([
     const members = await startHealthyGroup();
     const [, second] = members;
     intent = { ...intent, initialised: true, writers };
-    await waitUntil("three writers", () => members.every(isMultiPrimary), LIMIT_MS);
+    await waitUntil("three writers", () => members.every(isMultiPrimary));
     second.admission = "reject";
     second.crash();
     await waitUntil("shop-1 has rejoined", () => second.topology.report().phase.includes("primary shop-0"));
@@ -497,7 +500,7 @@ test.each([
 test("the members of a group learn each other's nodes and pod UIDs for the EndpointSlices", async () => {
   const [first] = await start();
   const listNodes = () => first?.topology.readers().map(({ node }) => node) ?? [];
-  await waitUntil("the other members' reports", () => listNodes().length === 2, LIMIT_MS);
+  await waitUntil("the other members' reports", () => listNodes().length === 2);
   expect(listNodes().sort()).toEqual(["node-of-shop-1", "node-of-shop-2"]);
   expect(
     first?.topology
@@ -533,13 +536,13 @@ test("a relay log delays a recovery until it has failed, and is discarded only b
   expect(commands).toEqual(["join"]);
 
   topology.recovery.becomeSoleMember(NEXT);
-  await waitUntil("the survivor is the leader", () => topology.canCommit(), LIMIT_MS);
+  await waitUntil("the survivor is the leader", () => topology.canCommit());
   expect(commands).toEqual(["join", "discard", "found"]);
   expect(topology.report().applierError).toBeUndefined();
 });
 
 const waitForPhase = (member: FakeGroupMember, text: string): Promise<void> =>
-  waitUntil(`the phase "${text}"`, () => member.topology.report().phase.includes(text), LIMIT_MS);
+  waitUntil(`the phase "${text}"`, () => member.topology.report().phase.includes(text));
 
 test.each([
   ["primary", "full", 0],
@@ -550,9 +553,9 @@ test.each([
   const victim = members[index];
   victim.diskFault = kind;
   await waitForPhase(victim, `its data volume is ${kind}; staying out of the group`);
-  await waitUntil("the others to serve", isHealthy(members.filter((one) => one !== victim)), LIMIT_MS);
+  await waitUntil("the others to serve", isHealthy(members.filter((one) => one !== victim)));
   victim.diskFault = undefined;
-  await waitUntil("the member to rejoin", isHealthy(members), LIMIT_MS);
+  await waitUntil("the member to rejoin", isHealthy(members));
 });
 
 test("a group whose disks are all full keeps its members, and reports that it cannot commit", async () => {
@@ -562,17 +565,17 @@ test("a group whose disks are all full keeps its members, and reports that it ca
   expect(findLeader(members)).toBeUndefined();
   expect(members[0]?.group.members).toHaveLength(3);
   for (const member of members) member.diskFault = undefined;
-  await waitUntil("the group is healthy", isHealthy(members), LIMIT_MS);
+  await waitUntil("the group is healthy", isHealthy(members));
 });
 
 test("a secondary accepts no writes in multi-primary mode until MySQL has made it writable", async () => {
   const [, late, prompt] = await startHealthyGroup();
   late.staysReadOnly = true;
   intent = { ...intent, writers: "all" };
-  await waitUntil("the other secondary to accept writes", () => isMultiPrimary(prompt), LIMIT_MS);
+  await waitUntil("the other secondary to accept writes", () => isMultiPrimary(prompt));
   expect(late).toMatchObject({ offline: false, multiPrimarySettings: undefined });
   late.staysReadOnly = false;
-  await waitUntil("the late secondary to accept writes", () => isMultiPrimary(late), LIMIT_MS);
+  await waitUntil("the late secondary to accept writes", () => isMultiPrimary(late));
 });
 
 test("a replaced group member is reported once, and can become the primary", async () => {
@@ -583,13 +586,13 @@ test("a replaced group member is reported once, and can become the primary", asy
   all.set(successor.name, successor);
   records.set(successor, createAgentStateRecord(successor.name, "00000002").durable);
   await startAgent(successor);
-  await waitUntil("the new member to join", isHealthy([first, second, successor]), LIMIT_MS);
-  await waitUntil("the old member's report to expire", () => first.topology.readers().length === 2, LIMIT_MS);
+  await waitUntil("the new member to join", isHealthy([first, second, successor]));
+  await waitUntil("the old member's report to expire", () => first.topology.readers().length === 2);
   const { peers = [] } = first.topology.report();
   expect(peers.map(({ memberId }) => memberId).sort()).toEqual(["shop-1.00000001", "shop-2.00000002"]);
-  await waitUntil("a target", () => "to" in first.topology.selectSwitchoverTarget(successor.name), LIMIT_MS);
+  await waitUntil("a target", () => "to" in first.topology.selectSwitchoverTarget(successor.name));
   first.topology.startSwitchover({ to: successor.name, reason: "a test" });
-  await waitUntil("the switchover", () => successor.topology.canCommit(), LIMIT_MS);
+  await waitUntil("the switchover", () => successor.topology.canCommit());
 });
 
 const acceptsWrites = ({ offline, rejectsWrites }: FakeGroupMember): boolean => !offline && !rejectsWrites;
@@ -603,11 +606,7 @@ async function leaveAndObserve(member: FakeGroupMember, other: FakeGroupMember):
     return leave();
   };
   member.terminate(0);
-  await waitUntil(
-    `${member.name} to leave`,
-    () => member.hasAgentExited && wasWritable !== undefined,
-    LIMIT_MS,
-  );
+  await waitUntil(`${member.name} to leave`, () => member.hasAgentExited && wasWritable !== undefined);
   return wasWritable === true;
 }
 
@@ -615,8 +614,8 @@ test("the last member of three stops writes before the second leaves, and resume
   const [first, second, third] = await startHealthyGroup();
   expect(await leaveAndObserve(third, first)).toBe(true);
   expect(await leaveAndObserve(second, first)).toBe(false);
-  await waitUntil("shop-0 to be alone", () => first.topology.report().quorum?.voters === 1, LIMIT_MS);
-  await waitUntil("shop-0 to serve reads", () => !first.offline, LIMIT_MS);
+  await waitUntil("shop-0 to be alone", () => first.topology.report().quorum?.voters === 1);
+  await waitUntil("shop-0 to serve reads", () => !first.offline);
   expect(first.rejectsWrites).toBe(true);
   expect(first.topology.report()).toMatchObject({
     phase: "primary in term 2, read-only until 2 of shop-0, shop-1, shop-2 are online in the group",
@@ -625,7 +624,7 @@ test("the last member of three stops writes before the second leaves, and resume
   });
   second.hasAgentExited = false;
   await startAgent(second);
-  await waitUntil("shop-0 to accept writes", () => acceptsWrites(first), LIMIT_MS);
+  await waitUntil("shop-0 to accept writes", () => acceptsWrites(first));
 });
 
 test("a secondary disconnects its readers before it takes over without a majority", async () => {
@@ -649,14 +648,14 @@ test("a member is killed instead of leaving a silent primary without a majority"
   await leaveAndObserve(third, first);
   first.hasAgentExited = true;
   second.terminate(0);
-  await waitUntil("the agent of shop-1 to exit", () => second.hasAgentExited, LIMIT_MS);
+  await waitUntil("the agent of shop-1 to exit", () => second.hasAgentExited);
   expect(second.isUp).toBe(false);
 });
 
 test("a new agent knows the established members, and resumes the writes that its predecessor stopped", async () => {
   const [first, second, third] = await startHealthyGroup();
   for (const member of [second, third]) await leaveAndObserve(member, first);
-  await waitUntil("shop-0 to serve reads", () => !first.offline, LIMIT_MS);
+  await waitUntil("shop-0 to serve reads", () => !first.offline);
   const replaceAgent = async (): Promise<void> => {
     first.hasAgentExited = true;
     await waitForGroupTime(new FakeGroupMember("", first.group), 1_000);
@@ -668,7 +667,7 @@ test("a new agent knows the established members, and resumes the writes that its
   const replaced = replaceAgent();
   intent = { ...intent, members: intent.members.slice(0, 1) };
   await replaced;
-  await waitUntil("shop-0 to accept writes", () => acceptsWrites(first), LIMIT_MS);
+  await waitUntil("shop-0 to accept writes", () => acceptsWrites(first));
 });
 
 test("a removed member hears from the primary until it has left, and is new if it is added again at once", async () => {
@@ -686,7 +685,7 @@ test("a removed member hears from the primary until it has left, and is new if i
   });
   intent = { ...intent, members: members.slice(0, 1) };
   expect(await hearsPrimary).toBe(true);
-  await waitUntil("shop-2 to leave", () => !first.group.members.includes(third), LIMIT_MS);
+  await waitUntil("shop-2 to leave", () => !first.group.members.includes(third));
   intent = { ...intent, members: members.slice(0, 2) };
   await waitForGroupTime(first, 2_000);
   expect(acceptsWrites(first)).toBe(true);
@@ -698,9 +697,10 @@ test.each([2, 3])(
     const [first, second, third] = await startHealthyGroup();
     const { members } = intent;
     intent = { ...intent, members: members.slice(0, 2) };
-    await waitUntil("shop-2 to leave", () => !third.group.members.includes(third), LIMIT_MS);
+    await waitUntil("shop-2 to leave", () => !third.group.members.includes(third));
     third.hasAgentExited = true;
-    await waitForGroupTime(first, 2_000);
+    // Until its last report expires, the others keep counting the members that it named.
+    await waitForGroupTime(first, MAX_GROUP_REPORT_AGE_MS);
     intent = { ...intent, members: members.slice(0, desired) };
     expect(await leaveAndObserve(second, first)).toBe(true);
     await waitForGroupTime(first, 5_000);
