@@ -109,8 +109,9 @@ export class RuleChecker {
     const isSwitchingOver = this.latest.operations.some(
       (one) => one.spec.type === "switchover" && isUnfinished(one),
     );
-    if (isSwitchingOver && warnings.some((line) => line.startsWith("plan: remove:")))
-      this.announcements.push({ action: "switchover", ignoresWindow: true });
+    const removal = isSwitchingOver ? warnings.find((line) => line.startsWith("plan: remove:")) : undefined;
+    for (const instance of removal?.match(/shop-\d+/g) ?? [])
+      this.announcements.push({ action: "switchover", instance, ignoresWindow: true });
     this.isFailbackAnnounced ||= warnings.some((line) => /^plan: .*weight.*switchover/.test(line));
     this.sinceBaseline.requests++;
     this.sinceBaseline.isTroubled ||= isMistake;

@@ -29,6 +29,7 @@ const areEqual = (a: Rows, b: Rows): boolean =>
 
 export class Ledger {
   lastWrite = 0;
+  readonly servedClusterIds = new Set<string | undefined>();
   private expected: Rows = {};
   private rowsBySource = new Map<string | number, Rows>();
   private readonly restores = new Map<string, Restore>();

@@ -72,7 +72,7 @@ function inspectRetainedVolumes({ server, agents, ledger }: World): void {
   const voters = agents.volumes.filter(
     (one) => one.durable.clusterId === clusterId && listVoterIds(one).includes(one.durable.memberId),
   );
-  if (voters.length === 0) ledger.recordLossOfSwappedData();
+  if (voters.length === 0 && !ledger.servedClusterIds.has(clusterId)) ledger.recordLossOfSwappedData();
   for (const { name, data } of voters) if (data.openedAs !== clusterId) ledger.checkPrimary(name, data.rows);
 }
 

@@ -235,6 +235,7 @@ export class World {
       const write = ledger.acknowledgeWrite();
       commit(volumes, primary, { rows: addWrite(primary.data.rows, write) });
       const { durable, data } = primary;
+      ledger.servedClusterIds.add(durable.clusterId);
       this.store.archive.add({ write, folder: durable.clusterId, time: this.server.timestamp, data });
     }
     if (volumes.some(({ durable }) => durable.clusterId !== ""))
