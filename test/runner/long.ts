@@ -24,6 +24,13 @@ import { formatTestSummary, formatTestTotals } from "./summary";
 
 const { ONLY = "", SHARD = "", REPEAT = "", RESUME, MINUTES } = process.env;
 
+const DIAGNOSTICS = [
+  FAILURE_DIAGNOSTICS_DIR,
+  ...["faults", "backup-faults", "proxy-faults"].map((name) =>
+    join(TEST_OUTPUT_DIRECTORY, `${name}-failure`),
+  ),
+];
+
 /** Returns the results if every step has passed, and otherwise sets the exit code. Only the first lane uses the sandbox. */
 async function runSteps(
   lanes: readonly (readonly TestStep[])[],
@@ -47,7 +54,7 @@ async function runSteps(
   };
   const outcomes = await Promise.all(
     lanes.map((steps, at) =>
-      runResumableSteps(steps, { ...options, ...(at === 0 && { diagnostics: FAILURE_DIAGNOSTICS_DIR }) }),
+      runResumableSteps(steps, { ...options, ...(at === 0 && { diagnostics: DIAGNOSTICS }) }),
     ),
   );
   const [results, notRun] = [outcomes.flatMap((one) => one.results), outcomes.flatMap((one) => one.notRun)];

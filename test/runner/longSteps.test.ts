@@ -87,8 +87,8 @@ test("the diagnostics of a failed step survive the next step", async () => {
   }));
   const options = { describeCommit: () => "abc", isOutOfTime: () => false, print: () => undefined };
   for (let run = 0; run < 2; run += 1) {
-    await runResumableSteps(steps, { ...options, directory, diagnostics });
+    await runResumableSteps(steps, { ...options, directory, diagnostics: [diagnostics] });
     for (const { name } of steps)
-      expect(readFileSync(join(directory, `${name}.diagnostics`, "error.txt"), "utf8")).toBe(name);
+      expect(readFileSync(join(directory, `${name}.failure`, "error.txt"), "utf8")).toBe(name);
   }
 });

@@ -1,6 +1,6 @@
 /** Stores the result and the output of each step of the long tests, so that an interrupted run can continue. */
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import type { TestStep } from "./steps";
 import { formatTestTotals, type TestStepResult } from "./summary";
 
@@ -15,15 +15,15 @@ export interface ResumableRunOptions {
   readonly directory: string;
   /** Called before each step, because a fix may be committed during a run. */
   readonly describeCommit: () => string;
-  /** Where a failing step leaves its diagnostics. They are moved beside its log, because the next step deletes them. */
-  readonly diagnostics?: string;
+  /** Where failing steps leave diagnostics. They are moved beside the step's log, because a later step deletes them. */
+  readonly diagnostics?: readonly string[];
   /** No further step starts once this returns true. */
   readonly isOutOfTime: () => boolean;
   readonly print: (line: string) => void;
 }
 
-function moveIfPresent(source: string | undefined, destination: string): void {
-  if (source === undefined || !existsSync(source)) return;
+function moveIfPresent(source: string, destination: string): void {
+  if (!existsSync(source)) return;
   rmSync(destination, { recursive: true, force: true });
   renameSync(source, destination);
 }
@@ -41,7 +41,7 @@ export function forgetStepResults(steps: readonly TestStep[], directory: string)
 /** Runs the steps that have not passed yet, in order. Returns the results, including earlier ones, and the steps that have none. */
 export async function runResumableSteps(
   steps: readonly TestStep[],
-  { directory, describeCommit, diagnostics, isOutOfTime, print }: ResumableRunOptions,
+  { directory, describeCommit, diagnostics = [], isOutOfTime, print }: ResumableRunOptions,
 ): Promise<{ readonly results: readonly RecordedStepResult[]; readonly notRun: readonly string[] }> {
   const getPath = (step: TestStep, extension: string): string => getStepPath(directory, step, extension);
   const readResult = (step: TestStep): RecordedStepResult | undefined =>
@@ -60,7 +60,8 @@ export async function runResumableSteps(
       lastLine = output.trimEnd().split("\n").at(-1);
     });
     const minutes = (Date.now() - from) / 60_000;
-    if (outcome.failed > 0) moveIfPresent(diagnostics, getPath(step, "diagnostics"));
+    if (outcome.failed > 0)
+      for (const source of diagnostics) moveIfPresent(source, getPath(step, basename(source)));
     const result: RecordedStepResult = { ...outcome, name: step.name, minutes, commit, lastLine };
     writeFileSync(getPath(step, "partial"), JSON.stringify(result, undefined, 2));
     renameSync(getPath(step, "partial"), getPath(step, "json"));

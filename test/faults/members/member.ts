@@ -197,13 +197,20 @@ export class FaultTestMember {
 
   /** Kills PID 1, and with it the pod's other processes. Resolves when the pod has exited. */
   async kill(): Promise<void> {
-    if (!this.isRunning) return;
-    this.signal("supervisor", "SIGKILL");
-    await this.waitForExit();
+    // A pod that has just been started has no PID 1 yet.
+    let isKilled = false;
+    await this.waitForExit(() => (isKilled ||= this.signal("supervisor", "SIGKILL")));
   }
 
-  async waitForExit(limitMs = 60_000): Promise<void> {
-    await waitUntil(`${this.name} to exit`, () => !this.isRunning, { limitMs, intervalMs: 10 });
+  /** Waits for the current pod, even if another fault restarts it between two checks. */
+  async waitForExit(whileRunning?: () => void): Promise<void> {
+    const pod = this.wrapperProcess;
+    const hasExited = (): boolean => {
+      if (pod === undefined || this.wrapperProcess !== pod) return true;
+      whileRunning?.();
+      return false;
+    };
+    await waitUntil(`${this.name} to exit`, hasExited, { limitMs: 60_000, intervalMs: 10 });
   }
 
   /** Returns the agent's status. Throws if the agent does not respond in time. */
