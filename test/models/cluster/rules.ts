@@ -105,18 +105,20 @@ export class RuleChecker {
     if (mayFallBack || rollsBack)
       for (const { name } of this.latest.instances)
         this.announcements.push({ action: "restart", instance: name, ignoresWindow: rollsBack });
-    // A plan cannot know that an unfinished switchover will promote an instance that it removes.
-    const isSwitchingOver = this.latest.operations.some(
-      (one) => one.spec.type === "switchover" && isUnfinished(one),
-    );
-    const removal = isSwitchingOver ? warnings.find((line) => line.startsWith("plan: remove:")) : undefined;
-    for (const instance of removal?.match(/shop-\d+/g) ?? [])
-      this.announcements.push({ action: "switchover", instance, ignoresWindow: true });
+    this.allowSwitchoverFromRemovedInstances(warnings);
     this.isFailbackAnnounced ||= warnings.some((line) => /^plan: .*weight.*switchover/.test(line));
     this.sinceBaseline.requests++;
     this.sinceBaseline.isTroubled ||= isMistake;
     if (request.kind === "MySQLOperation" && request.verb === "create")
       this.operationStarts.set(request.name, this.latest);
+  }
+
+  /** A plan cannot know that an unfinished switchover will promote an instance that it removes. */
+  private allowSwitchoverFromRemovedInstances(warnings: readonly string[]): void {
+    if (!this.latest.operations.some((one) => one.spec.type === "switchover" && isUnfinished(one))) return;
+    const removal = warnings.find((line) => line.startsWith("plan: remove:"));
+    for (const instance of removal?.match(/shop-\d+/g) ?? [])
+      this.announcements.push({ action: "switchover", instance, ignoresWindow: true });
   }
 
   recordCrash(): void {
