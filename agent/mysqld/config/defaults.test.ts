@@ -24,12 +24,12 @@ test("an agent session sets the variables that it relies on, without changing gl
 
 test.each([
   { requested: {}, expected: {} },
-  { requested: { max_connections: "40" }, expected: { max_connections: "72", max_user_connections: "40" } },
+  { requested: { max_connections: "40" }, expected: { max_connections: "88", max_user_connections: "40" } },
   {
     requested: { max_connections: "40", max_user_connections: "0" },
-    expected: { max_connections: "72", max_user_connections: "40" },
+    expected: { max_connections: "88", max_user_connections: "40" },
   },
-  { requested: { max_connections: "40", max_user_connections: "7" }, expected: { max_connections: "72" } },
+  { requested: { max_connections: "40", max_user_connections: "7" }, expected: { max_connections: "88" } },
   {
     requested: { max_connections: "100000" },
     expected: { max_connections: "100000", max_user_connections: "100000" },

@@ -29,10 +29,10 @@ export const PERSISTENT_SESSIONS_BY_ROLE = {
 export const SESSION_IDLE_TIMEOUT_MS = 10_000;
 
 /**
- * Covers the agent's sessions, one connection per replica, and root. Just after a start and a promotion, the
- * agent has 25 sessions. Half of them then time out, which leaves room for the connections of a clone.
+ * Covers the agent's sessions, one connection per replica, the exporter, the archiver and root. Just after a start and
+ * a promotion, the agent has about 32 sessions. Half of them then time out, which leaves room for a clone's connections.
  */
-const RESERVED_CONNECTIONS = 32;
+const RESERVED_CONNECTIONS = 48;
 /** The largest value that MySQL accepts. */
 export const MAX_CONNECTIONS = 100_000;
 

@@ -32,9 +32,9 @@ test("root logs in to a full primary every time, and clients get neither fewer n
   const primary = await cluster.waitForPrimary();
   const flood = await fillServer(primary);
   for (let count = 0; count < 10; count += 1)
-    expect(await runPluginSqlAsRoot(primary, LIMITS)).toBe("root@localhost\t62\t30");
+    expect(await runPluginSqlAsRoot(primary, LIMITS)).toBe("root@localhost\t78\t30");
   expect(flood.connections.size).toBeGreaterThanOrEqual(30);
-  expect(flood.connections.size).toBeLessThan(62);
+  expect(flood.connections.size).toBeLessThan(78);
 
   const [victim] = flood.connections;
   await runPluginSqlAsRoot(primary, `CALL porpoise.kill_connection(${victim.threadId})`);
@@ -81,5 +81,5 @@ test("mysqld restores its limits if the agent dies while it lifts them", async (
   await expect.poll(readSetTime, { timeout: 10_000 }).not.toEqual(before);
   await expect
     .poll(() => runPluginSqlAsRoot(primary, LIMITS), { timeout: 10_000 })
-    .toBe("root@localhost\t62\t30");
+    .toBe("root@localhost\t78\t30");
 });

@@ -203,6 +203,6 @@ describe.each(["raft", "group"])("topology %s", (topology) => {
     await admin.query("SET GLOBAL max_connections = 1");
     await expect(connect()).rejects.toMatchObject({ errno: 1040 });
     expect(await kill({ ids: [victim.threadId] })).toEqual({ killed: [victim.threadId] });
-    await admin.query("SET GLOBAL max_connections = 72");
+    await admin.query("SET GLOBAL max_connections = 88");
   });
 });

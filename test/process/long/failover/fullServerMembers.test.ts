@@ -39,7 +39,7 @@ async function startCluster(options: LoopbackClusterOptions): Promise<LoopbackCl
 async function overfill(cluster: LoopbackCluster, instance: LoopbackInstance): Promise<void> {
   await fillServer(instance);
   await cluster.putIntent({ onlineConfig: { max_connections: "1" } });
-  await expect.poll(() => runPluginSqlAsRoot(instance, "SELECT @@max_connections"), POLL).toBe("33");
+  await expect.poll(() => runPluginSqlAsRoot(instance, "SELECT @@max_connections"), POLL).toBe("49");
 }
 
 test("a full primary serves a clone, a backup and the archiver, and accepts a higher limit", async () => {
@@ -69,7 +69,7 @@ test("a full primary serves a clone, a backup and the archiver, and accepts a hi
   archiver.close();
 
   await cluster.putIntent({ onlineConfig: { max_connections: "200" } });
-  await expect.poll(() => runPluginSqlAsRoot(primary, "SELECT @@max_connections"), POLL).toBe("232");
+  await expect.poll(() => runPluginSqlAsRoot(primary, "SELECT @@max_connections"), POLL).toBe("248");
 }, 300_000);
 
 test("replicas and backups do not depend on the administrative port", async () => {
