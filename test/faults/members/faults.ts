@@ -1,7 +1,7 @@
 /** The faults that the harness injects. A fault is in effect when its promise resolves. */
 import { sleep } from "../../kit/waits";
 import type { RandomNumberSource } from "../../kit/random";
-import { MYSQL_ADMIN_PORT, MYSQL_PORT } from "../../../api/wire/agent";
+import { MYSQL_PORT } from "../../../api/wire/agent";
 import { BinlogClient, buildBinlogAccountStatements } from "../../kit/clients/binlogClient";
 import type { FaultTestCluster } from "./cluster";
 import { waitUntil } from "../../kit/faults/command";
@@ -10,7 +10,7 @@ import type { MysqlPodProcess } from "../../../sandbox/faults";
 import type { FaultName as AnyFaultName } from "../../kit/faults/names";
 import { cutPower, cutPowerTwice } from "./powerCuts";
 import {
-  blockPortForPeers,
+  blockMysqlForPeers,
   isolateAll,
   partitionFromPeers,
   healPartition,
@@ -249,9 +249,8 @@ export const CLUSTER_FAULTS = {
     await isolateAll(listLinks(cluster.members));
     return async () => void (await Promise.all(listLinks(cluster.members).map(healPartition)));
   },
-  "mysql-port-blocked": async ({ cluster, victim, otherMembers }) => {
-    const port = cluster.isGroup ? MYSQL_PORT : MYSQL_ADMIN_PORT;
-    await blockPortForPeers(victim.veth, listLinks(otherMembers), port);
+  "mysql-port-blocked": async ({ victim, otherMembers }) => {
+    await blockMysqlForPeers(victim.veth, listLinks(otherMembers), MYSQL_PORT);
     return () => healPartition(victim.veth);
   },
 } as const satisfies Partial<Record<AnyFaultName, InjectClusterFault>>;

@@ -2,6 +2,7 @@
  * A cluster's network: one bridge, a network namespace per member, and the clients on the bridge itself.
  * Everything is inside the harness's namespace (isolate.ts), so names and addresses cannot conflict.
  */
+import { MYSQL_ADMIN_PORT } from "../../../api/wire/agent";
 import { runHostCommand } from "../../../scripts/lib/run";
 
 const BRIDGE = "faults0";
@@ -102,13 +103,15 @@ export async function isolateAll(links: readonly VethLink[]): Promise<void> {
   await Promise.all(links.map((link) => partitionFromPeers(link, listPeers(link), "in")));
 }
 
-/** Drops what the peers send to one TCP port of the member, including on open connections. */
-export async function blockPortForPeers(
+/** Drops what the peers send to either port of the member's mysqld, including on open connections. */
+export async function blockMysqlForPeers(
   { netns }: VethLink,
   peers: readonly VethLink[],
-  port: number,
+  clientPort: number,
 ): Promise<void> {
-  const rules = peers.map(({ ip }) => `-A INPUT -s ${ip} -p tcp --dport ${port} -j DROP`);
+  const rules = peers.flatMap(({ ip }) =>
+    [clientPort, MYSQL_ADMIN_PORT].map((port) => `-A INPUT -s ${ip} -p tcp --dport ${port} -j DROP`),
+  );
   await replaceFirewallRules(netns, rules);
 }
 

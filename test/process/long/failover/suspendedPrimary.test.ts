@@ -3,10 +3,9 @@
  * previous primary rejoins without a clone.
  */
 import { expect, onTestFinished } from "vitest";
-import { MYSQL_ADMIN_PORT } from "../../../../api/wire/agent";
-import { blockPortForPeers } from "../../../kit/faults/network";
+import { blockMysqlForPeers } from "../../../kit/faults/network";
 import { freezeInCgroup } from "../../../kit/faults/cgroupFreezer";
-import type { LoopbackCluster } from "../../../kit/process/cluster";
+import { LOOPBACK_PORTS, type LoopbackCluster } from "../../../kit/process/cluster";
 import { waitUntilStopped } from "../../../kit/faults/freeze";
 import { createMemberNetworks, getInstanceLink, testInNamespace } from "../../../kit/faults/namespaces";
 import {
@@ -101,7 +100,7 @@ testInNamespace(
     const cluster = await startCluster();
     await expectFailoverWithoutClone(cluster, async (roles) => {
       const { primary, replicas } = roles;
-      await blockPortForPeers(getInstanceLink(primary), replicas.map(getInstanceLink), MYSQL_ADMIN_PORT);
+      await blockMysqlForPeers(getInstanceLink(primary), replicas.map(getInstanceLink), LOOPBACK_PORTS.mysql);
       await waitForSuccessor(roles);
       await healNetwork(cluster);
     });
