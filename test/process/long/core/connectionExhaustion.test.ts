@@ -33,12 +33,12 @@ test("the application gets exactly max_connections connections, even just after 
   await expect(connectAsApplication(primary.host, 5_000)).rejects.toMatchObject({ errno: 1203 });
 });
 
-test("the primary's agent uses at most ten connections", async () => {
+test("an idle primary's agent uses at most 13 connections", async () => {
   const own = "SELECT COUNT(*) n FROM performance_schema.processlist WHERE user = 'porpoise'";
-  // Eight are persistent, two poll the accounts, and this query adds one.
+  // Eight are persistent, five belong to periodic checks, and this query adds one.
   await waitUntil(
     "the agent to become idle",
-    async () => Number((await primary.sql(own))[0]?.["n"]) <= 11,
+    async () => Number((await primary.sql(own))[0]?.["n"]) <= 14,
     30_000,
   );
 });
