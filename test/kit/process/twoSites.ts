@@ -29,6 +29,7 @@ export class TwoSiteHarness {
   async start(
     members: Readonly<Record<TestSiteName, number>>,
     options: LoopbackClusterOptions = {},
+    standbyOptions: LoopbackClusterOptions = {},
   ): Promise<void> {
     const { clusters, subnet } = this;
     clusters.a = await startRelaxedCluster({
@@ -40,6 +41,7 @@ export class TwoSiteHarness {
     const site = { ...this.getSourceSettings("b"), begins: true };
     clusters.b = await startRelaxedCluster({
       ...options,
+      ...standbyOptions,
       members: members.b,
       subnet: subnet + 1,
       clusterId: SITE_CLUSTER_IDS.b,
