@@ -81,6 +81,8 @@ export interface MysqldDiagnosticsPort {
   /** Returns the execution plan of an application statement. Never rejects. */
   explain(statement: string, database: string | undefined): Promise<ExplainResult>;
   listOwnUsers(): Promise<readonly string[]>;
+  /** The users that had a streaming account when the accounts were last read. It waits for no lock. */
+  listStreamingUsers(): readonly string[];
   /** Whether the agent itself opened this connection under the user's name. */
   isExcludedLogin(id: number, user: string): boolean;
   /** Sets the format of the pod's log. Never rejects. */

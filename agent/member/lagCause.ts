@@ -3,6 +3,7 @@
  * without a key that the applier has to scan. The queries run only while the replica lags, and need the
  * Performance Schema.
  */
+import { resolveSessionUser } from "../../api/mysql/binlogAccount";
 import { buildInnodbAgeSql } from "../../api/mysql/innodbTime";
 import { getErrorMessage } from "../../utils/errorMessage";
 import type { MysqldServer } from "../mysqld/server";
@@ -78,7 +79,7 @@ function describeLockWait({ name, type, id, user, since }: SqlRow): string {
 export function describeLockHolder({ id, user, since }: SqlRow): string {
   const from =
     since === null || since === undefined ? "" : `, in a transaction since ${formatUtcTime(Number(since))}`;
-  return `connection ${String(id)} (user ${String(user)}${from})`;
+  return `connection ${String(id)} (user ${resolveSessionUser(String(user))}${from})`;
 }
 
 const formatUtcTime = (seconds: number): string =>

@@ -379,6 +379,10 @@ export abstract class ManagedMysqld implements MemberMysqld {
     return [...(await readAgentUsernames(this.server)), LINK_USERNAME];
   }
 
+  listStreamingUsers(): readonly string[] {
+    return this.binlogReaders.streamingUsers;
+  }
+
   isExcludedLogin(id: number, user: string): boolean {
     return this.server.auditExclusions.has(id, user);
   }

@@ -19,9 +19,18 @@ export function getStreamingUsername(user: string): string {
 export const isStreamingUsername = (name: string): boolean =>
   name.startsWith(PLAIN_PREFIX) || name.startsWith(HASHED_PREFIX);
 
-/** Whether a session with this user name belongs to `user`, directly or through the gateway. */
+/**
+ * Returns the user that a session belongs to, directly or through the gateway. A hash cannot be reversed, so a user
+ * with a long name is found only among `candidates`.
+ */
+export function resolveSessionUser(sessionUser: string, candidates: readonly string[] = []): string {
+  if (!isStreamingUsername(sessionUser) || candidates.includes(sessionUser)) return sessionUser;
+  if (sessionUser.startsWith(PLAIN_PREFIX)) return sessionUser.slice(PLAIN_PREFIX.length);
+  return candidates.find((user) => getStreamingUsername(user) === sessionUser) ?? sessionUser;
+}
+
 export const isSessionOfUser = (sessionUser: string, user: string): boolean =>
-  sessionUser === user || (isStreamingUsername(sessionUser) && sessionUser === getStreamingUsername(user));
+  resolveSessionUser(sessionUser, [user]) === user;
 
 /** It cannot be derived from the link account's password, which replica clusters and clones receive. */
 export const deriveStreamingPassword = (replicationPassword: string): string =>

@@ -95,6 +95,10 @@ export class BinlogReaderWatcher {
     return isCurrent && restrictsBinlogClients?.() ? summariseBinlogReaders(last.readers) : undefined;
   }
 
+  get streamingUsers(): string[] {
+    return this.last?.readers.streaming.flatMap(({ owner }) => owner ?? []) ?? [];
+  }
+
   get unusedUsers(): string[] | undefined {
     const nowMs = this.dependencies.now();
     const unused = [...this.lastUseMs].filter(([, atMs]) => nowMs - atMs >= UNUSED_AFTER_MS);

@@ -1,4 +1,5 @@
 /** Finds the session that most probably blocked one of the agent's statements, after that statement has given up. */
+import { resolveSessionUser } from "../../../api/mysql/binlogAccount";
 import { quoteStringList } from "../../../api/mysql/quote";
 import type { MysqlSession } from "../../mysqld/connections/session";
 
@@ -38,7 +39,13 @@ export async function findLockHolder(
   const { id, user, host, db, name, lockId } = row;
   const object =
     db === null ? "the whole server" : name === null ? String(db) : `${String(db)}.${String(name)}`;
-  return { id: Number(id), user: String(user), host: String(host), object, lockId: String(lockId) };
+  return {
+    id: Number(id),
+    user: resolveSessionUser(String(user)),
+    host: String(host),
+    object,
+    lockId: String(lockId),
+  };
 }
 
 /** `cluster` is the name for the command that ends the session. */

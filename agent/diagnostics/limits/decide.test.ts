@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { getStreamingUsername } from "../../../api/mysql/binlogAccount";
 import type { AccountSessionLimits, ClusterSessionLimits } from "../../../api/wire/sessionLimits";
 import { decideLimitActions, type LimitedSession, type LimitHistory } from "./decide";
 import { describeLimitAction, EventRateLimiter } from "./events";
@@ -102,6 +103,17 @@ describe("time limits", () => {
   ])("the account's limits %j combine with the cluster's", (app, expected) => {
     expect(summarise([running(1)], cluster, { accounts: { app } }).sort()).toEqual(expected.sort());
   });
+
+  test.each(["cdc", "change-data-capture-of-orders"])(
+    "a session of %s through the gateway has the user's exemption and limits",
+    (user) => {
+      const sessions = [running(1, { user: getStreamingUsername(user) })];
+      expect(summarise(sessions, cluster)).toEqual(["cancel 1"]);
+      expect(summarise(sessions, { ...cluster, exemptAccounts: [user] })).toEqual([]);
+      expect(summarise(sessions, cluster, { accounts: { [user]: { exempt: true } } })).toEqual([]);
+      expect(summarise(sessions, {}, { accounts: { [user]: { statementTime: 10 } } })).toEqual(["cancel 1"]);
+    },
+  );
 
   test("a cancelled statement that still waits for its client loses its connection", () => {
     const sessions = [running(1, { state: "Sending to client" })];

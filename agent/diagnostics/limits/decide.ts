@@ -1,4 +1,5 @@
 /** Decides which sessions have exceeded a limit, and what to do about each (docs/adr/0159). Pure. */
+import { resolveSessionUser } from "../../../api/mysql/binlogAccount";
 import {
   DEFAULT_REPLICATION_BLOCK_SECONDS,
   TIME_LIMIT_NAMES,
@@ -64,11 +65,13 @@ const UNLIMITED_STATEMENT = /\/(commit|rollback|xa_\w+|scheduler\/event)$/;
 const WAITING_FOR_CLIENT = /^(Sending to|Receiving from) client/;
 
 export function decideLimitActions(
-  sessions: readonly LimitedSession[],
+  listed: readonly LimitedSession[],
   limits: SessionLimits,
   { waitsSinceMs, handled }: LimitHistory,
   nowMs: number,
 ): LimitDecision {
+  const users = [...(limits.cluster.exemptAccounts ?? []), ...limits.accounts.keys()];
+  const sessions = listed.map((one) => ({ ...one, user: resolveSessionUser(one.user, users) }));
   const seen = new Map<string, number>();
   const context: DecisionContext = {
     limits,

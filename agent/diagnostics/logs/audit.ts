@@ -1,4 +1,5 @@
 /** Selects the general log entries to audit: logins, logouts, statements that change more than rows, and chosen users' statements. */
+import { isSessionOfUser } from "../../../api/mysql/binlogAccount";
 import { MAX_LOG_ENTRY_LENGTH, type QueryLogEntry } from "./entry";
 
 const SESSION_COMMANDS: ReadonlySet<string> = new Set([
@@ -21,7 +22,9 @@ export function shouldAuditEntry(
   { command, text, user = "", mayBeContinuation }: QueryLogEntry,
   auditUsers: readonly string[] = [],
 ): boolean {
-  if (auditUsers.includes(user) && (STATEMENT_COMMANDS.has(command) || command === "Init DB")) return true;
+  // The list may also name the streaming account, which is what MySQL shows for a session through the gateway.
+  const isListed = auditUsers.some((one) => isSessionOfUser(user, one) || isSessionOfUser(one, user));
+  if (isListed && (STATEMENT_COMMANDS.has(command) || command === "Init DB")) return true;
   return (
     mayBeContinuation ||
     SESSION_COMMANDS.has(command) ||

@@ -2,6 +2,7 @@
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
+import { getStreamingUsername } from "../../../api/mysql/binlogAccount";
 import { createTemporaryDirectory } from "../../../test/kit/temporaryDirectory";
 import { silentLog } from "../../runtime/log";
 import type { QueryLogLine } from "./logLine";
@@ -19,6 +20,7 @@ const entry = (id: number, command: string, text = "", time = "2026-12-23T01:00:
 const login = (id: number, user: string, time?: string) =>
   entry(id, "Connect", `${user}@10.1.0.7 on shop using SSL/TLS`, time);
 const DROP = entry(8, "Query", "DROP TABLE orders");
+const CONSUMERS = ["cdc", "change-data-capture-of-orders"];
 const BANNER = "mysqld, Version: 9 started with:";
 
 function answer(statement: string) {
@@ -42,7 +44,7 @@ beforeEach(async () => {
   startedAt = "2026-12-23T00:00:00Z";
   const mysqld = { runBatch: async (statements: readonly string[]) => statements.map(answer) };
   watch = new QueryLogWatcher({
-    getSettings: () => ({ audit: true, values: true }),
+    getSettings: () => ({ audit: true, values: true, auditUsers: CONSUMERS }),
     mysqld,
     persistentSession: mysqld,
     listOwnUsers: async () => ["porpoise"],
@@ -70,6 +72,21 @@ describe.each(["open", "closed"])("in a session that is %s when the log is read"
     await write(login(8, "app"), entry(8, "Query", "SELECT '"), ...lines, "'", DROP);
     expect(drops()).toMatchObject([{ user: "app" }]);
     expect(printed.some(({ doubtful }) => doubtful)).toBe(true);
+  });
+
+  test.each(CONSUMERS)("the reads of %s through the gateway are audited under its name", async (user) => {
+    const streaming = getStreamingUsername(user);
+    if (state === "open") connected = { 8: streaming };
+    const change = entry(8, "Change user", `${streaming}@10.1.0.7 on shop using SSL/TLS`);
+    await write(login(8, user), change, entry(8, "Query", "SELECT 1"));
+    expect(printed.filter(({ statement }) => statement === "SELECT 1")).toMatchObject([{ user }]);
+    expect(printed.filter((line) => line.doubtful || line.user !== user)).toEqual([]);
+  });
+
+  test("an imitated change to another user's streaming account does not rename the session", async () => {
+    const change = entry(8, "Change user", "porpoise:cdc@10.1.0.7 on shop using SSL/TLS");
+    await write(login(8, "app"), entry(8, "Query", "SELECT '"), change, "'", DROP);
+    expect(drops()).toMatchObject([{ user: "app" }]);
   });
 
   test("a login imitated before the session exists does not hide it", async () => {

@@ -1,4 +1,5 @@
 /** Builds the JSON line that the agent prints for a slow log or general log entry. */
+import { resolveSessionUser } from "../../../api/mysql/binlogAccount";
 import type { SqlBatchRunner } from "../../member/control";
 import { stripLeadingComments } from "./audit";
 import type { QueryLogEntry } from "./entry";
@@ -54,7 +55,7 @@ export function buildQueryLogLine(
     ...labels,
     time,
     thread,
-    ...(user !== undefined && { user }),
+    ...(user !== undefined && { user: resolveSessionUser(user) }),
     ...(host !== undefined && { host }),
     ...(database !== undefined && { database }),
     ...(slowQueryStats === undefined ? { command } : slowQueryStats),

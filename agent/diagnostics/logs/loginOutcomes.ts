@@ -3,6 +3,7 @@
  * most refusals leave no further entry: a locked account, a connection limit, `offline_mode` or an unknown database.
  * So only evidence of an established session counts as success.
  */
+import { isSessionOfUser } from "../../../api/mysql/binlogAccount";
 import type { SqlBatchRunner } from "../../member/control";
 import type { QueryLogEntry } from "./entry";
 import { isLoginAttempt } from "./sessions";
@@ -121,7 +122,8 @@ const isEstablished = (
   { entry, wasListed, hasCommands }: Attempt,
   listed: { user: string; command: string },
 ): boolean =>
-  listed.user === entry.user && (listed.command === "Sleep" || (wasListed === true && hasCommands));
+  isSessionOfUser(listed.user, entry.user ?? "") &&
+  (listed.command === "Sleep" || (wasListed === true && hasCommands));
 
 const describeFailure = ({ hasCommands, refusal }: Attempt): string | undefined =>
   hasCommands ? undefined : (refusal ?? UNKNOWN_REASON);

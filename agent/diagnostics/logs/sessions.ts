@@ -3,6 +3,7 @@
  * statement can contain lines that look like a login or a logout. So the log alone never renames or ends a
  * session: the process list has to confirm it.
  */
+import { isSessionOfUser, resolveSessionUser } from "../../../api/mysql/binlogAccount";
 import type { SqlBatchRunner } from "../../member/control";
 import type { QueryLogEntry } from "./entry";
 
@@ -96,8 +97,8 @@ export class GeneralLogSessionTracker {
     if (this.pendingStart === undefined || Date.parse(time) < this.pendingStart.startedAtMs) return;
     this.sessions.clear();
     this.endedSessions.clear();
-    for (const [id, client] of this.pendingStart.processList)
-      this.sessions.set(id, { client, isAccountAmbiguous: false });
+    for (const [id, { user, host }] of this.pendingStart.processList)
+      this.sessions.set(id, { client: { user: resolveSessionUser(user), host }, isAccountAmbiguous: false });
     this.pendingStart = undefined;
   }
 
@@ -108,16 +109,22 @@ export class GeneralLogSessionTracker {
       this.sessions.set(entry.thread, applyLogin(this.sessions.get(entry.thread), { user, host }, listed));
     }
     const { client, isAccountAmbiguous = false } = this.sessions.get(entry.thread) ?? {};
-    const isRejected = user !== undefined && user !== client?.user;
+    const isRejected = user !== undefined && !isSessionOfUser(user, client?.user ?? "");
     const mayBeContinuation = entry.mayBeContinuation || isAccountAmbiguous || isRejected;
     return { ...entry, ...client, mayBeContinuation };
   }
 }
 
-/** `logged`: the client that a login entry names. `listed`: the one in the process list, if still connected. */
+/**
+ * `logged`: the client that a login entry names. `listed`: the one in the process list, if still connected. A session
+ * keeps its user when the gateway moves it to that user's streaming account.
+ */
 function applyLogin(known: Session | undefined, logged: Client, listed: Client | undefined): Session {
-  if (listed?.user === logged.user) return { client: listed, isAccountAmbiguous: false };
-  if (known === undefined) return { client: logged, isAccountAmbiguous: listed !== undefined };
-  if (known.client.user === logged.user) return known;
-  return { client: known.client, isAccountAmbiguous: known.client.user !== listed?.user };
+  const user = resolveSessionUser(logged.user, known ? [known.client.user] : []);
+  if (listed && isSessionOfUser(listed.user, user))
+    return { client: { user, host: listed.host }, isAccountAmbiguous: false };
+  if (known === undefined) return { client: { ...logged, user }, isAccountAmbiguous: listed !== undefined };
+  if (known.client.user === user) return known;
+  const isConfirmed = listed !== undefined && isSessionOfUser(listed.user, known.client.user);
+  return { client: known.client, isAccountAmbiguous: !isConfirmed };
 }

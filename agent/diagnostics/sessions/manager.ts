@@ -1,4 +1,5 @@
 /** Lists and kills sessions for the plugin and the session limits. See docs/adr/0086-sessions-and-root-blocker.md. */
+import { resolveSessionUser } from "../../../api/mysql/binlogAccount";
 import {
   matchesSessionFilter,
   type KillRequest,
@@ -20,7 +21,7 @@ const KILL_BATCH_SIZE = 100;
 
 export type SessionSource = Pick<
   MysqldDiagnosticsPort,
-  "diagnosticsSession" | "listOwnUsers" | "isExcludedLogin"
+  "diagnosticsSession" | "listOwnUsers" | "listStreamingUsers" | "isExcludedLogin"
 >;
 
 export class SessionManager {
@@ -29,7 +30,9 @@ export class SessionManager {
   /** @throws the server's error */
   async list(): Promise<SessionList> {
     const { details: _details, ...list } = await this.inspect();
-    return list;
+    const users = this.mysqld.listStreamingUsers();
+    const sessions = list.sessions.map((one) => ({ ...one, user: resolveSessionUser(one.user, users) }));
+    return { ...list, sessions };
   }
 
   /** Kills the previewed sessions that still match. @throws Error if mysqld has restarted since the preview */

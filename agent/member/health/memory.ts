@@ -4,6 +4,7 @@
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { resolveSessionUser } from "../../../api/mysql/binlogAccount";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { MEMORY_SUSPECT_SCHEMA, type MemorySuspect } from "../../../api/wire/memorySuspect";
 import {
@@ -180,7 +181,7 @@ async function queryMemorySample(server: MysqldServer): ReturnType<MemoryWatcher
   const sessions = rows.map((row) => {
     const account = toText(row["account"]) ?? "";
     return {
-      account,
+      account: resolveSessionUser(account),
       digest: toText(row["digest"]),
       statement: toText(row["statement"]),
       isClient: !nonClients.includes(account),

@@ -1,4 +1,5 @@
 /** Detects that clients are being rejected because a connection limit has been reached. */
+import { resolveSessionUser } from "../../../api/mysql/binlogAccount";
 import { quoteStringList } from "../../../api/mysql/quote";
 import { NON_CLIENT_USERNAMES } from "./processlist";
 import type { SqlRow } from "../connections/session";
@@ -19,7 +20,8 @@ export const buildConnectionExhaustionQuery = (
 export function describeConnectionExhaustion(rows: readonly SqlRow[]): string | undefined {
   if (rows.length === 0) return undefined;
   const each = rows.map(
-    ({ who, used }) => `${String(used)} in use${who === "" ? " in total" : ` by user ${String(who)}`}`,
+    ({ who, used }) =>
+      `${String(used)} in use${who === "" ? " in total" : ` by user ${resolveSessionUser(String(who))}`}`,
   );
   return `the connection limit has been reached (${each.join(", ")}), so new connections are rejected`;
 }

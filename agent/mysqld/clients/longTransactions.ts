@@ -2,6 +2,7 @@
  * Finds the work that a switchover would interrupt: large uncommitted transactions, which clients would have
  * to repeat, and backup locks, whose loss makes a backup inconsistent without any error.
  */
+import { resolveSessionUser } from "../../../api/mysql/binlogAccount";
 import { buildInnodbAgeSql } from "../../../api/mysql/innodbTime";
 import type { SqlRow } from "../connections/session";
 import { selectClientSessions, parseProcesslistRow, countSessionsWaitingForAcks } from "./processlist";
@@ -64,7 +65,7 @@ export function summariseLongTransactions(
   });
   const [first, ...others] = found.sort((a, b) => b.seconds - a.seconds);
   if (first === undefined) return undefined;
-  const connection = `connection ${first.id} (${first.user} from ${first.host})`;
+  const connection = `connection ${first.id} (${resolveSessionUser(first.user)} from ${first.host})`;
   const noun = first.changed === 1 ? "row" : "rows";
   const rows = first.changed > 0 ? ` with ${first.changed.toLocaleString("en-US")} ${noun} changed` : "";
   const what = first.locks

@@ -2,6 +2,7 @@
  * Diagnoses blocked writes on a healthy primary, where one large commit or one lock can hold up all writers.
  * It finds the responsible session for the status, and tracks whether the commit is making progress.
  */
+import { resolveSessionUser } from "../../../api/mysql/binlogAccount";
 import type { MysqldServer } from "../../mysqld/server";
 import type { SqlRow } from "../../mysqld/connections/session";
 import {
@@ -159,7 +160,7 @@ const parseSentRow = (row: SqlRow): BytesSentToReplica => ({
 });
 
 const describeConnection = (id: unknown, user: unknown, host: unknown): string =>
-  `connection ${String(id)} (${String(user)} from ${String(host)})`;
+  `connection ${String(id)} (${resolveSessionUser(String(user))} from ${String(host)})`;
 
 /** Describes the commit that has waited longest, because the others are queued behind it. */
 export function describeBlockingCommit(

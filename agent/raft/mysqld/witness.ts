@@ -56,6 +56,7 @@ export function createWitnessMysqldStub({ supervisorSocket, log }: WitnessMysqld
     persistentSession: { runBatch: () => Promise.reject(new Error("a witness has no mysqld")) },
     explain: () => Promise.resolve({ noPlan: "a witness has no mysqld" }),
     listOwnUsers: () => Promise.resolve([]),
+    listStreamingUsers: () => [],
     isExcludedLogin: () => false,
     async setLogFormat(settings) {
       await supervisor.request({ do: SUPERVISOR_COMMAND.setLogSettings, settings }).catch(() => undefined);

@@ -1,10 +1,12 @@
 /** Checks on real servers who can stream the binary log, directly and through the gateway (docs/adr/0151). */
+import { readFileSync } from "node:fs";
 import { connect } from "node:net";
 import type { Connection, ConnectionOptions } from "mysql2/promise";
 import { afterAll, afterEach, beforeAll, expect, onTestFailed, onTestFinished, test } from "vitest";
 import { BinlogReaderWatcher, UNUSED_AFTER_MS } from "../../../../agent/accounts/binlog/watcher";
 import type { MySQLUser, MySQLUserSpec } from "../../../../api/kinds/mysqluser";
 import { getStreamingUsername } from "../../../../api/mysql/binlogAccount";
+import { SESSIONS_PATH, type SessionList } from "../../../../api/wire/sessions";
 import {
   BINLOG_PASSWORD,
   BinlogClient,
@@ -174,6 +176,38 @@ test("the client's own password, TLS and host rules apply through the gateway", 
   await apply("plain", { grants: CDC, hosts: ["127.0.%"] });
   await (await logIn("plain", { stream })).query("SHOW REPLICAS");
 });
+
+test.each(["audited", "audited-with-a-very-long-name"])(
+  "%s keeps its audit, its exemption and its name through the gateway",
+  async (name) => {
+    await apply(name, { grants: CDC, limits: { exempt: true } });
+    await apply("limited", { grants: CDC });
+    await cluster.putIntent({
+      sessionLimits: { statementTime: 1 },
+      logs: { audit: true, auditUsers: [name] },
+      onlineConfig: { general_log: "ON" },
+    });
+    onTestFinished(() => cluster.putIntent({ sessionLimits: undefined, logs: undefined, onlineConfig: {} }));
+    const runaway = "SELECT 1 FROM mysql.user WHERE SLEEP(300) = 0";
+    const snapshot = await logIn(name, { stream });
+    await until("the read is audited", async () => {
+      await snapshot.query("SELECT 1 snapshot_read");
+      const lines = readFileSync(primary.logFile, "utf8").split("\n");
+      return lines.some((line) => line.includes(`"user":"${name}"`) && line.includes("snapshot_read"));
+    });
+    snapshot.query(runaway).catch(() => undefined);
+    // Once a newer statement has been cancelled, the agent has also considered the older one.
+    await expect((await logIn("limited", { stream })).query(runaway)).rejects.toMatchObject({ errno: 1317 });
+    const list = JSON.parse((await primary.requestAgent("GET", SESSIONS_PATH)).body) as SessionList;
+    const own = list.sessions.filter(({ user }) => user === name);
+    expect(own).toMatchObject([{ state: "User sleep" }]);
+    const ids = own.map(({ id }) => id);
+    const kill = { serverStartedAt: list.serverStartedAt, ids, filter: { account: name } };
+    expect(JSON.parse((await primary.requestAgent("POST", SESSIONS_PATH, kill, 45_000)).body)).toEqual({
+      killed: ids,
+    });
+  },
+);
 
 test("a namesake that was created with SQL does not get the streaming account", async () => {
   await apply("shared", { grants: CDC });
