@@ -1,4 +1,4 @@
-/** Tries logins and statements for one user on every member, and compares the outcome with the model. */
+/** Tries logins and statements for one user on every member and one route, and compares the outcome with the model. */
 import type { LoopbackInstance } from "../kit/process/cluster";
 import { isOpen, readShownRights, runQuery, tryLogin, tryStatements, type Client } from "./client";
 import {
@@ -13,8 +13,10 @@ import {
   type Permissions,
 } from "./model/expectations";
 import type { Right } from "./model/privileges";
+import { judgeLogin, sharesConnections } from "./model/routes";
 import { findByName, type State, type User } from "./model/state";
 import { CLIENT_ADDRESSES, REQUIREMENTS, type ClusterEvent } from "./model/steps";
+import type { Route } from "./routes";
 import type { SharedCluster } from "./sharedCluster";
 
 export interface Problem {
@@ -23,9 +25,14 @@ export interface Problem {
   readonly message: string;
 }
 
-interface Session extends Client {
+interface Target {
+  /** For a route, this is the primary. */
   readonly member: LoopbackInstance;
-  readonly address: string;
+  readonly route?: Route | undefined;
+}
+
+interface Session extends Client, Target {
+  readonly login: Login;
   fate: "survives" | "either" | "ends";
 }
 
@@ -42,6 +49,7 @@ export class UserAccessChecker {
   constructor(
     readonly name: string,
     private readonly shared: SharedCluster,
+    private readonly route: Route,
     private readonly withdrawalMs: number,
   ) {}
 
@@ -78,9 +86,11 @@ export class UserAccessChecker {
     const checkSessions = [...this.sessions].map((session) => this.checkSession(state, user, session));
     const problems = (await Promise.all(checkSessions)).flat();
     if (problems.length > 0) return problems;
-    const checkLogins = this.shared.members.map(async (member) => {
-      for (const login of this.listLogins(user, member))
-        problems.push(...(await this.checkLogin(state, member, login)));
+    const { members, primary } = this.shared;
+    const targets = [...members.map((member) => ({ member })), { member: primary, route: this.route }];
+    const checkLogins = targets.map(async (target) => {
+      for (const login of this.listLogins(user, target))
+        problems.push(...(await this.checkLogin(state, target, login)));
     });
     await Promise.all(checkLogins);
     if (problems.length === 0) this.hasChanged = false;
@@ -93,9 +103,12 @@ export class UserAccessChecker {
   }
 
   private async checkSession(state: State, user: User, session: Session): Promise<Problem[]> {
-    const subject = `the session of ${user.name}@${session.host} on ${this.describe(session.member)}`;
+    const subject = `the session of ${user.name}@${session.host} ${this.describe(session)}`;
     const isWithdrawing = this.isWithdrawing();
     const account = user.accounts.find(({ host }) => host === session.host);
+    const isShared = sharesConnections(session.route?.name);
+    // The proxy may have logged in again, as the client itself could.
+    if (isShared && judgeLogin(user, session.login, session.route?.name).account) session.fate = "either";
     const isChecked = this.hasChanged && session.fate !== "ends";
     const outcomes = isChecked
       ? await tryStatements(session, state, session.member === this.shared.primary).catch(String)
@@ -103,25 +116,27 @@ export class UserAccessChecker {
     if (!(await isOpen(session))) {
       session.connection.destroy();
       this.sessions = this.sessions.filter((one) => one !== session);
-      return session.fate === "survives"
+      return session.fate === "survives" && !isShared
         ? [{ kind: "final", message: `${subject} was ended without a withdrawal` }]
         : [];
     }
-    if (typeof outcomes === "string") return [{ kind: "final", message: `${subject} failed: ${outcomes}` }];
+    if (typeof outcomes === "string")
+      return [{ kind: isShared ? "lack" : "final", message: `${subject} failed: ${outcomes}` }];
     if (session.fate === "ends" || !account) return [{ kind: "excess", message: `${subject} is still open` }];
     if (!isWithdrawing) session.fate = "survives";
     // MySQL does not give an open session the roles and privileges that were added later.
     return compareRights(
       subject,
-      { ...onDirectConnection(getPermissions(state, user, account)), required: new Set() },
+      { ...onRoute(getPermissions(state, user, account), session.route), required: new Set() },
       outcomes,
     );
   }
 
   /** Without a change to the user, its roles or the cluster, one login on each member has to suffice. */
-  private listLogins(user: User, member: LoopbackInstance): Login[] {
+  private listLogins(user: User, { member, route }: Target): Login[] {
     const password = user.passwords[0] ?? user.passwordCount;
-    const usual = CLIENT_ADDRESSES.map((address) => ({ address, transport: user.require, password }));
+    const transport = route?.name === "router" && user.require === "none" ? "ssl" : user.require;
+    const usual = CLIENT_ADDRESSES.map((address) => ({ address, transport, password }));
     const base = usual.find((login) => logIn(user, login)) ?? usual[0]!;
     if (!this.hasChanged) return logIn(user, base) ? [base] : [];
     const stale = member === this.shared.behind ? (this.stalePasswords?.slice(0, 1) ?? []) : [];
@@ -139,21 +154,26 @@ export class UserAccessChecker {
     return [...withStale, ...others].filter((one) => this.passwords.has(one.password));
   }
 
-  private async checkLogin(state: State, member: LoopbackInstance, login: Login): Promise<Problem[]> {
+  private async checkLogin(state: State, target: Target, login: Login): Promise<Problem[]> {
+    const { member, route } = target;
     const user = findByName(state.users, this.name);
     // A replica that is behind may lack what was added and keep a replaced password, but nothing that was withdrawn.
-    const isStale = member === this.shared.behind && this.stalePasswords !== undefined;
+    const mayBeBehind = member === this.shared.behind || route?.name === "router";
+    const isStale = mayBeBehind && this.stalePasswords !== undefined;
     const isReplaced = isStale && login.password > user.withdrawnUpTo;
-    const account = logIn(isReplaced ? { ...user, passwords: [login.password] } : user, login);
-    const subject = `${user.name} from ${login.address} (password ${login.password}, transport ${login.transport}) on ${this.describe(member)}`;
+    const known = isReplaced ? { ...user, passwords: [login.password] } : user;
+    const { account, isRequired } = judgeLogin(known, login, route?.name);
+    const subject = `${user.name} from ${login.address} (password ${login.password}, transport ${login.transport}) ${this.describe(target)}`;
     const credentials = { ...login, user: user.name, password: this.passwords.get(login.password) ?? "" };
-    const client = await tryLogin(member, credentials, this.shared.certificate);
+    const client = await tryLogin(route ?? member, credentials, this.shared.certificate);
     if (typeof client === "string")
-      return account && !isStale ? [{ kind: "lack", message: `${subject} cannot log in: ${client}` }] : [];
+      return account && isRequired && !isStale
+        ? [{ kind: "lack", message: `${subject} cannot log in: ${client}` }]
+        : [];
     let problems: Problem[] = [{ kind: "excess", message: `${subject} can log in` }];
     if (account) {
       const permissions = {
-        ...onDirectConnection(getPermissions(state, user, account)),
+        ...onRoute(getPermissions(state, user, account), route),
         ...(isStale && { required: new Set<Right>() }),
       };
       problems = await this.checkRights(state, { ...client, member }, permissions, subject).catch(
@@ -161,8 +181,7 @@ export class UserAccessChecker {
           isStale ? [] : [{ kind: "lack" as const, message: `${subject} failed: ${error}` }],
       );
     }
-    if (problems.length === 0 && !isStale)
-      await this.keep(state, { ...client, member, address: login.address });
+    if (problems.length === 0 && !isStale) await this.keep(state, { ...client, ...target, login });
     else client.connection.destroy();
     return problems;
   }
@@ -183,26 +202,33 @@ export class UserAccessChecker {
     ];
   }
 
-  /** Keeps one session for each member and address. It selects a database, whose privileges MySQL then caches. */
+  /** Keeps one session for each member, route and address. It selects a database, whose privileges MySQL then caches. */
   private async keep(state: State, session: Omit<Session, "fate">): Promise<void> {
-    const { member, address, connection } = session;
-    if (this.sessions.some((one) => one.member === member && one.address === address))
-      return connection.destroy();
+    const { member, route, login, connection } = session;
+    const isTwin = (one: Session): boolean =>
+      one.route === route &&
+      (route !== undefined || (one.member === member && one.login.address === login.address));
+    if (this.sessions.some(isTwin)) return connection.destroy();
     this.sessions.push({ ...session, fate: this.isWithdrawing() ? "either" : "survives" });
     for (const database of Object.keys(state.data.databases))
       await runQuery(connection, `USE ${database}`).catch(() => undefined);
   }
 
-  private describe(member: LoopbackInstance): string {
+  private describe({ member, route }: Target): string {
+    if (route) return `through the ${route.name}`;
     const { primary, behind } = this.shared;
     const role = member === primary ? "primary" : member.role === "learner" ? "read replica" : "replica";
-    return `the ${role} ${member.name}${member === behind ? ", which is behind," : ""}`;
+    return `on the ${role} ${member.name}${member === behind ? ", which is behind," : ""}`;
   }
 
   close(): void {
     for (const { connection } of this.sessions) connection.destroy();
   }
 }
+
+/** Only the gateway lets an account stream the binary log. */
+const onRoute = (permissions: Permissions, route: Route | undefined): Permissions =>
+  route?.name === "gateway" ? permissions : onDirectConnection(permissions);
 
 function compareRights(
   subject: string,

@@ -28,6 +28,13 @@ export interface ClientCertificate {
   readonly key: string;
 }
 
+export interface Address {
+  readonly host: string;
+  readonly port?: number;
+  /** Prepares each connection. */
+  readonly firstStatement?: string;
+}
+
 export interface Credentials {
   readonly user: string;
   readonly password: string;
@@ -50,12 +57,12 @@ export async function runQuery(connection: Connection, sql: string): Promise<Rec
 
 /** Returns the error message if the login, or the first statement after it, is refused. */
 export async function tryLogin(
-  { host }: LoopbackInstance,
+  { host, port = LOOPBACK_PORTS.mysql, firstStatement }: Address,
   { user, password, address, transport }: Credentials,
   certificate: ClientCertificate,
 ): Promise<Client | string> {
   const ssl = { rejectUnauthorized: false, ...(transport === "x509" && certificate) };
-  const stream = connect({ host, port: LOOPBACK_PORTS.mysql, localAddress: address, noDelay: true });
+  const stream = connect({ host, port, localAddress: address, noDelay: true });
   try {
     const options = {
       stream,
@@ -66,8 +73,9 @@ export async function tryLogin(
       ...(transport === "none" ? { allowPublicKeyRetrieval: true } : { ssl }),
     };
     const connection = await openConnection(options);
+    if (firstStatement !== undefined) await runQuery(connection, firstStatement);
     const [{ account } = {}] = await runQuery(connection, "SELECT CURRENT_USER() account");
-    return { connection, host: String(account).slice(user.length + 1) };
+    return { connection, host: String(account).replace(/.*@/, "") };
   } catch (error) {
     stream.destroy();
     return String(error);

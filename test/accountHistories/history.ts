@@ -4,6 +4,7 @@ import { getErrorMessage } from "../../utils/errorMessage";
 import { sleep, waitFor } from "../kit/waits";
 import { applyOrThrow, applyResource, deleteResource, findResource, type ResourceName } from "./admission";
 import { UserAccessChecker, type Problem } from "./checkAccess";
+import type { UserWithPassword } from "./checkIdentity";
 import { checkContents, checkPhases, COMPROMISED, getReadyMessage, toResourceName } from "./checkResources";
 import { runQuery, tryLogin, type Client } from "./client";
 import { Dice } from "./dice";
@@ -64,7 +65,8 @@ export class History {
     this.dice = new Dice(seed);
     this.state = generateFirstState(this.dice, seed, server);
     this.checkers = this.state.users.map(
-      ({ name }) => new UserAccessChecker(name, shared, options.withdrawalMs),
+      ({ name }, at) =>
+        new UserAccessChecker(name, shared, shared.routes.select(seed + at), options.withdrawalMs),
     );
   }
 
@@ -126,6 +128,14 @@ export class History {
     for (const checker of this.checkers) checker.expectEvent(event);
     this.advance(applyEvent(this.state, event));
     await this.check();
+  }
+
+  /** Returns the declared users whose password is known. */
+  listUsers(): UserWithPassword[] {
+    return this.state.users.filter(isPresent).flatMap((user) => {
+      const password = findByName(this.checkers, user.name).passwords.get(user.passwords[0] ?? 0);
+      return password === undefined ? [] : [{ user, password }];
+    });
   }
 
   private advance(next: State): void {

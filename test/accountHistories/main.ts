@@ -2,10 +2,24 @@
 import { getErrorMessage } from "../../utils/errorMessage";
 import { groupByKey } from "../../utils/groupBy";
 import { readPositiveNumberFromEnv } from "../kit/command/environment";
+import { getIsolatedRunDirectory, runInNamespaces } from "../kit/faults/isolate";
 import { installMysqlPackage, TESTED_MYSQL_SERIES } from "../kit/process/mysqlPackage";
-import { getGroupNumber, runGroup } from "./runGroup";
+import { HAPROXY_PACKAGES, MYSQL_ROUTER_PACKAGES } from "../kit/proxy/packages";
+import { getGroupNumber, runGroup, usesGroupReplication, type GroupOptions } from "./runGroup";
 
 const FIRST_SUBNET = 230;
+
+/** For Group Replication, this program runs again in its own namespaces, where it prints the reports. */
+async function runGroupInItsNetwork(seeds: readonly number[], options: GroupOptions): Promise<string[]> {
+  const [first = 1] = seeds;
+  if (!usesGroupReplication(getGroupNumber(first)) || getIsolatedRunDirectory() !== undefined)
+    return runGroup(seeds, options);
+  const env = { SEED: String(first), HISTORIES: String(seeds.length) };
+  const code = await runInNamespaces([process.execPath, ...process.execArgv, __filename], env);
+  return code === 0
+    ? []
+    : [`Histories ${first} to ${seeds.at(-1)} failed with Group Replication, as reported above.`];
+}
 
 async function main(): Promise<boolean> {
   const firstSeed = readPositiveNumberFromEnv("SEED", 1);
@@ -16,11 +30,13 @@ async function main(): Promise<boolean> {
     log: console.log,
   };
   await installMysqlPackage();
+  await HAPROXY_PACKAGES.install();
+  await MYSQL_ROUTER_PACKAGES.install();
   const groups = groupByKey(seeds, (seed) => String(getGroupNumber(seed))).values();
   const failures: string[] = [];
   const runLane = async (_: unknown, lane: number): Promise<void> => {
     for (const group of groups)
-      failures.push(...(await runGroup(group, { ...options, subnet: FIRST_SUBNET + lane })));
+      failures.push(...(await runGroupInItsNetwork(group, { ...options, subnet: FIRST_SUBNET + lane })));
   };
   await Promise.all(Array.from({ length: readPositiveNumberFromEnv("LANES", 2) }, runLane));
   const range = `histories ${firstSeed} to ${seeds.at(-1)} on MySQL ${TESTED_MYSQL_SERIES}`;

@@ -1,6 +1,7 @@
 /** Runs a group of histories on one cluster. They proceed independently between the events that hit them all. */
 import { getErrorMessage } from "../../utils/errorMessage";
 import { TESTED_MYSQL_SERIES, TESTED_MYSQL_VERSION } from "../kit/process/mysqlPackage";
+import { checkAuditAndLimits, checkForwardedLogins } from "./checkIdentity";
 import { readPrivilegeLevels } from "./client";
 import { Dice } from "./dice";
 import { History, type HistoryOptions } from "./history";
@@ -13,12 +14,15 @@ const STEPS_BETWEEN_EVENTS = 2;
 
 export const getGroupNumber = (seed: number): number => Math.floor((seed - 1) / GROUP_SIZE);
 
+export const usesGroupReplication = (group: number): boolean => group % 4 === 2;
+
 function planEvents(group: number, without: readonly string[]): ClusterEvent[] {
   const dice = new Dice(-1 - group);
   const episodes = dice.shuffle<readonly ClusterEvent[]>([
     ["failover"],
     ["switchover"],
-    ["delay", "catchUp"],
+    // Group Replication has no delayed members.
+    usesGroupReplication(group) ? [] : ["delay", "catchUp"],
     ["lag", "catchUp"],
     ["endOverlap"],
   ]);
@@ -54,7 +58,11 @@ export async function runGroup(seeds: readonly number[], options: GroupOptions):
     );
   };
   const runSteps = () => runAll("steps", (history) => history.runSteps(STEPS_BETWEEN_EVENTS));
-  const shared = await SharedCluster.start(options.subnet, foldsCase);
+  const shared = await SharedCluster.start({
+    subnet: options.subnet,
+    foldsCase,
+    usesGroupReplication: usesGroupReplication(group),
+  });
   try {
     await shared.waitUntilReady();
     const server = {
@@ -75,6 +83,13 @@ export async function runGroup(seeds: readonly number[], options: GroupOptions):
         );
       await shared.perform(event);
       await runAll(event, (history) => history.checkAfter(event));
+    }
+    if (!options.without.includes("audit")) await checkAuditAndLimits(shared, histories, runAll);
+    if (!options.without.includes("forwarding")) {
+      await shared.switchOverSlowly((former) =>
+        runAll("forwarded clients", (history) => checkForwardedLogins(shared, history, former)),
+      );
+      await runAll("slow switchover", (history) => history.checkAfter("switchover"));
     }
     await runSteps();
     await runAll("last check", (history) => history.check());

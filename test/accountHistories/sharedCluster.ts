@@ -1,6 +1,12 @@
-/** The cluster that a group of histories shares: a primary, a replica, a witness, a read replica and the controller. */
+/**
+ * The cluster that a group of histories shares, with its controller, gateway and proxies. It has a primary, a replica, a
+ * witness and a read replica, or three members of a Group Replication group.
+ */
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Connection } from "mysql2/promise";
+import { MYSQL_ADMIN_PORT } from "../../api/wire/agent";
+import { POD_ENV } from "../../api/wire/paths";
 import { getErrorMessage } from "../../utils/errorMessage";
 import {
   getDirectoryStore,
@@ -9,14 +15,20 @@ import {
   startBackupJobProcess,
 } from "../kit/backup/backupJob";
 import { InPlaceRestoreDriver } from "../kit/backup/inPlaceRestoreDriver";
+import { HARNESS_BRIDGE_IP } from "../kit/faults/network";
+import { SlowService } from "../kit/faults/slowService";
 import { crashPrimary, initialiseCluster, startRelaxedCluster } from "../kit/loopback/steps";
 import { LoopbackAccountsController } from "../kit/process/accountsController";
 import type { LoopbackCluster, LoopbackInstance } from "../kit/process/cluster";
+import { RELAXED_FAILOVER_TIMING } from "../kit/process/options";
 import { requestSwitchover } from "../kit/process/switchover";
+import { PROXYSQL_BINARY_PATH } from "../kit/proxy/proxysql";
 import { waitFor, waitUntil } from "../kit/waits";
 import { applyOrThrow, findResource } from "./admission";
 import type { ClientCertificate } from "./client";
+import { createGroupNetwork } from "./groupNetwork";
 import { CLUSTER_NAMESPACE, type ClusterEvent, type NamespaceAccess } from "./model/steps";
+import { ClientRoutes } from "./routes";
 
 const CLUSTER_TIMEOUT_MS = 300_000;
 /** The histories cannot follow an election that the load has caused. */
@@ -24,8 +36,17 @@ const PATIENT_TIMING = { heartbeatMs: 500, electionTimeoutMs: 10_000 };
 const HOUR_MS = 3_600_000;
 const MARKER = { kind: "MySQLUser", namespace: CLUSTER_NAMESPACE, name: "marker" } as const;
 
+export interface ClusterShape {
+  /** The third octet of the members' addresses. */
+  readonly subnet: number;
+  readonly foldsCase: boolean;
+  readonly usesGroupReplication: boolean;
+}
+
 export class SharedCluster {
   readonly controller: LoopbackAccountsController;
+  readonly routes: ClientRoutes;
+  private primaryService: SlowService | undefined;
   primary!: LoopbackInstance;
   certificate!: ClientCertificate;
   /** The replica that is delayed or lagging. */
@@ -39,41 +60,53 @@ export class SharedCluster {
   private runningSync: Promise<void> = Promise.resolve();
   private nextSync: Promise<void> | undefined;
 
-  private constructor(readonly cluster: LoopbackCluster) {
+  private constructor(
+    readonly cluster: LoopbackCluster,
+    private readonly usesGroupReplication: boolean,
+  ) {
     this.controller = new LoopbackAccountsController(cluster);
+    this.routes = new ClientRoutes(cluster, this.controller);
+    this.updateClusterSpec();
   }
 
   /** The caller must call `waitUntilReady` and `close`. */
-  static async start(subnet: number, foldsCase: boolean): Promise<SharedCluster> {
+  static async start({ subnet, foldsCase, usesGroupReplication }: ClusterShape): Promise<SharedCluster> {
     const config = {
       max_connections: "1000",
       table_open_cache: "1000",
       ...(foldsCase && { lower_case_table_names: "1" }),
     };
-    return new SharedCluster(
-      await startRelaxedCluster({
-        subnet,
-        members: 2,
-        witness: true,
-        timing: PATIENT_TIMING,
-
-        config,
-        intentLimitMs: CLUSTER_TIMEOUT_MS,
-      }),
-    );
+    const topology = usesGroupReplication
+      ? {
+          ...(await createGroupNetwork()),
+          env: { ...RELAXED_FAILOVER_TIMING.env, [POD_ENV.topology]: "group" },
+          config: { ...config, admin_port: String(MYSQL_ADMIN_PORT) },
+          serviceHosts: { "shop-primary": HARNESS_BRIDGE_IP },
+        }
+      : { members: 2, witness: true, config, serviceHosts: { "shop-primary": `127.0.${subnet}.101` } };
+    const cluster = await startRelaxedCluster({
+      subnet,
+      timing: PATIENT_TIMING,
+      intentLimitMs: CLUSTER_TIMEOUT_MS,
+      sharesMysqlPort: true,
+      ...topology,
+    });
+    return new SharedCluster(cluster, usesGroupReplication);
   }
 
   async waitUntilReady(): Promise<void> {
     const { cluster } = this;
+    this.primaryService = await SlowService.start(cluster, "primary");
     await initialiseCluster(cluster, CLUSTER_TIMEOUT_MS);
     // A stale replica would close all connections, and so hide whether it enforces each withdrawal.
     await cluster.putIntent({ maxLagMs: HOUR_MS });
-    await cluster.add({ role: "learner" });
+    if (!this.usesGroupReplication) await cluster.add({ role: "learner" });
     this.primary = await cluster.waitForPrimary({ limitMs: CLUSTER_TIMEOUT_MS });
     await this.primary.waitForApplicationLogin();
     await this.primary.sql("CREATE TABLE app.lagging (id INT AUTO_INCREMENT PRIMARY KEY)");
     const { certificate, key } = await cluster.authority.issue(["client"], []);
     this.certificate = { cert: certificate, key };
+    await this.routes.start();
   }
 
   /** The members that run mysqld. */
@@ -87,9 +120,18 @@ export class SharedCluster {
 
   setNamespaceAccess(namespace: string, access: NamespaceAccess): void {
     this.namespaces.set(namespace, access);
+    this.updateClusterSpec();
+  }
+
+  private updateClusterSpec(): void {
     const list = (wanted: NamespaceAccess): string[] =>
       [...this.namespaces].filter(([, one]) => one === wanted).map(([name]) => name);
-    this.controller.changeCluster({ allowedNamespaces: list("allowed"), trustedNamespaces: list("trusted") });
+    this.controller.changeCluster({
+      allowedNamespaces: list("allowed"),
+      trustedNamespaces: list("trusted"),
+      ...(this.usesGroupReplication && { topology: "group", services: { binlog: {} } }),
+      ...(PROXYSQL_BINARY_PATH !== undefined && { proxy: { type: "proxysql" } }),
+    });
   }
 
   /**
@@ -118,7 +160,7 @@ export class SharedCluster {
         return isApplied ? { value: true } : (status?.conditions?.[0]?.message ?? "no status");
       },
     );
-    await this.checkReplication();
+    if (!this.usesGroupReplication) await this.checkReplication();
     await this.waitForReplicas();
   }
 
@@ -190,6 +232,17 @@ export class SharedCluster {
     this.primary = await this.cluster.waitForPrimary({ above: term, limitMs: CLUSTER_TIMEOUT_MS });
   }
 
+  /** Switches over while a node keeps routing to the former primary, and runs `work` while that forwards clients. */
+  async switchOverSlowly(work: (former: LoopbackInstance) => Promise<void>): Promise<void> {
+    const former = this.primary;
+    const countForwardings = async (): Promise<number> =>
+      (await readFile(former.logFile, "utf8")).split("forwarding clients to the new primary").length;
+    const before = await countForwardings();
+    await this.primaryService?.freezeRoutes();
+    const forwarding = waitUntil("the forwarding to start", async () => (await countForwardings()) > before);
+    await Promise.all([this.switchOver(), forwarding.then(() => work(former))]);
+  }
+
   private async setDelay(delayMs: number | undefined): Promise<void> {
     const learner = this.findReplica("learner");
     const members = this.cluster.intent.members.map((one) =>
@@ -221,6 +274,8 @@ export class SharedCluster {
 
   async close(): Promise<void> {
     this.applierBlocker?.destroy();
+    this.primaryService?.close();
+    await this.routes.close();
     await this.controller.close();
     await this.cluster.close();
   }

@@ -1,7 +1,7 @@
 /** A Service of a loopback cluster on a node whose kube-proxy can be slow. */
+import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
-import { expect } from "vitest";
 import { readEndpointSliceFile } from "../../../agent/routing/publish";
 import { ReconnectingWriters } from "../clients/reconnectingWriters";
 import { LOOPBACK_PORTS, type LoopbackCluster, type LoopbackInstance } from "../process/cluster";
@@ -90,8 +90,8 @@ export async function expectWritesThroughSlowSwitchover(
   await writers.waitForCommits(20);
   const report = await writers.stop();
   console.log(report);
-  expect(wasFrozen).toBe(true);
-  expect(Object.keys(report.errors).join()).not.toMatch(/READ_ONLY|OPTION_PREVENTS/);
-  expect((await former.status()).pid).toEqual(pid);
+  assert(wasFrozen, "the writers continued only after the Service had changed");
+  assert.doesNotMatch(Object.keys(report.errors).join(), /READ_ONLY|OPTION_PREVENTS/);
+  assert.deepEqual((await former.status()).pid, pid);
   return former;
 }

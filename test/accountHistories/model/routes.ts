@@ -1,0 +1,28 @@
+/** What a client should be able to do if it reaches MySQL through the gateway or a proxy. */
+import { logIn, type Login } from "./expectations";
+import type { Account, User } from "./state";
+import { HOSTS } from "./steps";
+
+export type RouteName = "gateway" | "haproxy" | "router" | "proxysql";
+
+/** These terminate TLS, and give a client another server connection when its own has been ended. */
+export const sharesConnections = (route: RouteName | undefined): boolean =>
+  route === "router" || route === "proxysql";
+
+export interface LoginVerdict {
+  /** The account as which the client may be logged in. Without one, it must be refused. */
+  readonly account: Account | undefined;
+  /** The client must not be refused. */
+  readonly isRequired: boolean;
+}
+
+/** Of a history's hosts, only `%` covers the address of the gateway or of a proxy. */
+export function judgeLogin(user: User, login: Login, route: RouteName | undefined): LoginVerdict {
+  if (route === undefined) return { account: logIn(user, login), isRequired: true };
+  const general = logIn({ ...user, accounts: user.accounts.filter(({ host }) => host === "%") }, login);
+  if (route === "haproxy") return { account: general, isRequired: true };
+  const isSupported = login.transport !== "x509" && (route !== "router" || login.transport === "ssl");
+  if (route !== "gateway") return { account: general, isRequired: isSupported };
+  const hasOwnHost = user.accounts.some(({ host }) => host !== "%" && HOSTS[host]?.includes(login.address));
+  return { account: logIn(user, login), isRequired: isSupported && !hasOwnHost };
+}
