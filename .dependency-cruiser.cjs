@@ -139,7 +139,7 @@ module.exports = {
   options: {
     tsPreCompilationDeps: true,
     doNotFollow: { path: "node_modules" },
-    exclude: { path: "^(dist|out|\\.\\w+)/|/testdata/|^test/released/(23bafbb|182b52a9|72e30824|87626221|09f228060)/" },
+    exclude: { path: "^(dist|out|\\.\\w+)/|/testdata/|^test/released/(23bafbb|182b52a9|72e30824|87626221|09f228060|9a3ef729a)/" },
     enhancedResolveOptions: {
       exportsFields: ["exports"],
       conditionNames: ["import", "require", "node", "default"],

@@ -225,11 +225,11 @@ bench-cost: $(DEPS) ## Compare throughput, commit latency and idle load with pla
 bench-topologies: $(DEPS) ## Run only the topology and proxy parts of bench-failover and bench-cost ## FORM_N=5 FORM_REPEAT=1 FORM_ROWS= VARIANTS= PROXYSQL= ROUNDS=5 MS=4000
 	@$(TSX) test/bench/topologies.ts
 
-bench-controller: $(DEPS) ## Measure one controller with many clusters and simulated pods (no sandbox) ## SIZES=10,100,1000 MINUTES=1 (idle time per size) SETTLE_MINUTES=4 ONLY=idle BASELINE=09f228060|none
+bench-controller: $(DEPS) ## Measure one controller with many clusters and simulated pods (no sandbox) ## SIZES=10,100,1000 MINUTES=1 (idle time per size) SETTLE_MINUTES=4 ONLY=idle BASELINE=9a3ef729a|none
 	@$(TSX) test/bench/controller/main.ts
 
 bench-backup: $(DEPS) ## Measure backup, restore and archiving speed, and the effect on clients (no sandbox) ## GIB=1,3,10 SCALE=data|tables ONLY=replay|check; with SCALE, BASELINE=commit ROUNDS=2
 	@$(TSX) test/bench/backup/main.ts
 
-bench-recovery: $(DEPS) ## Measure table recoveries, backups and restores, compared with a release; needs 62 GiB of disk ## GIB=10,10 SMALL_GIB=1 LOCAL_GIB=2 ROWS=table,empty,backup,verify,stages,killed (or all, restore, in-place, rebuild, stock, throttled, memory) BUILDS=current|baseline|both BASELINE=09f228060 RESUME=1
+bench-recovery: $(DEPS) ## Measure table recoveries, backups and restores, compared with a release; needs 62 GiB of disk ## GIB=10,10 SMALL_GIB=1 LOCAL_GIB=2 ROWS=table,empty,backup,verify,stages,killed (or all, restore, in-place, rebuild, stock, throttled, memory) BUILDS=current|baseline|both BASELINE=9a3ef729a RESUME=1
 	@$(TSX) test/bench/recovery/main.ts

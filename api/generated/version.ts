@@ -1,2 +1,2 @@
 // Generated from package.json by "make generate".
-export const PORPOISE_VERSION = "0.7.0";
+export const PORPOISE_VERSION = "0.8.0";

@@ -16,7 +16,7 @@ spec:
           securityContext: { runAsNonRoot: true, seccompProfile: { type: RuntimeDefault } }
           containers:
             - name: refresh
-              image: REGISTRY/porpoise:0.7.0
+              image: REGISTRY/porpoise:0.8.0
               command: [node, /porpoise/kubectl-porpoise.js]
               args: [restore, staging, -n, staging, --from=production/shop, --auto-accept, --yes]
               resources: { requests: { cpu: 10m, memory: 128Mi }, limits: { memory: 256Mi } }

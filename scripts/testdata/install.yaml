@@ -403,7 +403,7 @@ metadata:
     pepr.dev/controller: watcher
     pepr.dev/uuid: porpoise
     app.kubernetes.io/part-of: porpoise
-    app.kubernetes.io/version: 0.7.0
+    app.kubernetes.io/version: 0.8.0
   name: pepr-porpoise-watcher
   namespace: pepr-system
 spec:
@@ -544,7 +544,7 @@ metadata:
     pepr.dev/controller: admission
     pepr.dev/uuid: porpoise
     app.kubernetes.io/part-of: porpoise
-    app.kubernetes.io/version: 0.7.0
+    app.kubernetes.io/version: 0.8.0
   name: pepr-porpoise
   namespace: pepr-system
 spec:

@@ -32,7 +32,7 @@ import { getPrimaryAndTerm } from "../kit/faults/incident";
 import { installHelm } from "../kit/gitOps/installHelm";
 import { readDocCodeBlocks, readDocCommands } from "../samples/docCommands";
 
-const RELEASE_0_6_0 = "09f228060";
+const RELEASE_0_7_0 = "9a3ef729a";
 const SHOP = { namespace: "default", name: "shop" };
 const BUILD_TIMEOUT_MS = 1_800_000;
 const [INSTALL_OPERATOR, INSTALL_CLUSTER] = readDocCommands("published");
@@ -178,7 +178,7 @@ scenario("a protected cluster keeps running through helm uninstall, and is adopt
   expect(await listMysqldProcesses()).toEqual(before);
 });
 
-scenario("helm upgrade from a 0.6.0 installation restarts no mysqld", async () => {
+scenario("helm upgrade from a 0.7.0 installation restarts no mysqld", async () => {
   await runAsUser(
     3,
     "kubectl delete mysqlusers,mysqldatabases,mysqlbackupschedules,mysqlclusters --all",
@@ -187,7 +187,7 @@ scenario("helm upgrade from a 0.6.0 installation restarts no mysqld", async () =
     "kubectl delete namespace pepr-system",
     "kubectl delete crd --all",
   );
-  const released = extractRelease(RELEASE_0_6_0);
+  const released = extractRelease(RELEASE_0_7_0);
   if (!existsSync(join(released, "dist/porpoise-chart")))
     await runHostCommand("npm", ["run", "build"], { cwd: released, timeoutMs: BUILD_TIMEOUT_MS });
   const [, ...afterBuild] = readDocCommands(
@@ -195,7 +195,7 @@ scenario("helm upgrade from a 0.6.0 installation restarts no mysqld", async () =
     join("..", relative(CHECKOUT_ROOT, released), "docs/install.md"),
   );
   await runAsUser(3, `cd '${released}'`, ...afterBuild, "kubectl apply -f examples/cluster.yaml");
-  expect(await runAsUser(3, "helm list --namespace pepr-system")).toContain("porpoise-0.6.0");
+  expect(await runAsUser(3, "helm list --namespace pepr-system")).toContain("porpoise-0.7.0");
   const before = await listMysqldProcesses();
   expect(before.map(({ pid }) => pid)).toEqual(Array(3).fill(expect.any(Number)));
   await runUnderLoad(async () => {

@@ -10,9 +10,9 @@ import { listSeriesTestFiles } from "./series";
 import { defineCommandStep, defineScriptStep, defineVitestStep, type TestStep } from "./steps";
 import type { TestStepOutcome } from "./summary";
 
-export const PREVIOUS_RELEASE = "09f228060";
+export const PREVIOUS_RELEASE = "9a3ef729a";
 /** The second release's running pods are too old for a direct upgrade. */
-const RELEASES = [PREVIOUS_RELEASE, "87626221"];
+const RELEASES = [PREVIOUS_RELEASE, "09f228060"];
 const STARTS_ON_MYSQL_8_0 = /updates\/(seriesUpgrade|upgradePath|upgradeRollback)\./;
 
 /** The variables that name programs from outside the checkout, and the tests that need each. */

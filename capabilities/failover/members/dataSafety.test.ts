@@ -18,11 +18,11 @@ test("both data-safety conditions are true with current agents and no external a
 });
 
 test("names an outdated agent and its risks, and keeps the cluster ready", async () => {
-  const harness = await reporting("shop-0", { safetyLevel: 3 });
+  const harness = await reporting("shop-0", { safetyLevel: 4 });
   expect(harness.condition("AgentsPatched")).toMatchObject({
     status: "False",
     reason: "DataSafetyFixMissing",
-    message: expect.stringMatching(/missing on shop-0: .*keeps its open sessions/),
+    message: expect.stringMatching(/missing on shop-0: .*waits for a grant/),
   });
   expect(harness.condition("Ready")?.status).toBe("True");
 });

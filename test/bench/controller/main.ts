@@ -4,7 +4,7 @@
  * size has SETTLE_MINUTES=4 in which the clusters become idle, MINUTES=1 of measured idle time and CHANGES=100
  * changes, and SEED selects the clusters to change. Writes out/controller.json and docs/figures/controller.json.
  *
- * BASELINE=09f228060 repeats the largest size with that commit's controller, on an API server of its own, and adds
+ * BASELINE=9a3ef729a repeats the largest size with that commit's controller, on an API server of its own, and adds
  * its rows. The idle CPU is measured in two alternating pairs. BASELINE=none skips all that, and
  * ONLY=idle skips the other measurements.
  */
@@ -28,14 +28,13 @@ import {
 import { computeGrowthRatios } from "./growth";
 import { compareIdleCpu } from "./idleCpu";
 import { TestInstallation } from "../../kit/apiserver/installation";
-import { RELEASE_0_6_0 } from "../../kit/process/releasedAgents";
 
 const ADMISSION_MS = 8_000;
 
 async function main(): Promise<void> {
   const sizes = (process.env["SIZES"] || "10,100,1000").split(",").map(Number);
   const seed = readPositiveNumberFromEnv("SEED", 5);
-  const baseline = process.env["BASELINE"] || "09f228060";
+  const baseline = process.env["BASELINE"] || "9a3ef729a";
   const rows: BenchmarkResultRow[] = [];
   for (const clusterCount of sizes) {
     const options = {
@@ -62,10 +61,8 @@ async function compareWithBaseline(
   seed: number,
   baseline: string,
 ): Promise<BenchmarkResultRow[]> {
-  // 0.6.0 reconciles in full at every resync, so it has nothing to settle.
-  const releasedOptions = { ...options, settleMs: baseline === RELEASE_0_6_0 ? 0 : options.settleMs };
   return withInstallation(options, baseline, async (installation, phase) => {
-    const measureIdle = () => phase("idle", () => measureIdleController(installation, releasedOptions));
+    const measureIdle = () => phase("idle", () => measureIdleController(installation, options));
     const created = await phase("cluster creation", () => measureClusterCreation(installation, options));
     const first = await measureIdle();
     await installation.operator.controller?.stop("SIGKILL");

@@ -6,7 +6,7 @@
  * - GIB=10,10: the amount of data for each pair of trials.
  * - SMALL_GIB=1: the amount on throttled disks, with which memory is also compared. At most 2 GiB fit.
  * - ROWS=table,empty,backup,verify,stages,killed: the rows to run, or `all`. plan.ts lists the others.
- * - BUILDS=current|baseline|both: the builds to run. CURRENT=HEAD and BASELINE=09f228060 name their commits.
+ * - BUILDS=current|baseline|both: the builds to run. CURRENT=HEAD and BASELINE=9a3ef729a name their commits.
  * - LOCAL_GIB=2: the amount for the rows `stages` and `killed`, which always run both builds and need no sandbox.
  * - RESUME=1: runs only the steps that have no result. Otherwise, new results replace those of the same steps.
  * - MAX_STEAL_PERCENT=5: discards a result if the hypervisor withheld more of the CPU time.
@@ -91,7 +91,7 @@ async function main(): Promise<void> {
   }
 }
 
-const resolveBaseline = (): Promise<string> => resolveCommit(env["BASELINE"] || "09f228060");
+const resolveBaseline = (): Promise<string> => resolveCommit(env["BASELINE"] || "9a3ef729a");
 
 async function runLocalJobs(rows: readonly string[], pairs: number): Promise<void> {
   const [gib, baselineCommit] = [readPositiveNumberFromEnv("LOCAL_GIB", 2), await resolveBaseline()];

@@ -15,6 +15,7 @@ const run = promisify(execFile);
 export const RELEASE_0_3_0 = "182b52a9";
 export const RELEASE_0_5_0 = "87626221";
 export const RELEASE_0_6_0 = "09f228060";
+export const RELEASE_0_7_0 = "9a3ef729a";
 
 /**
  * Builds the pod programs of a commit from the git history, once. Returns their directory, for the `programs`

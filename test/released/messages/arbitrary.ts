@@ -33,17 +33,6 @@ const VALUES: Readonly<Record<string, fc.Arbitrary<unknown>>> = {
   "1 to 2 password hashes": fc.array(fc.constant(HASH), { minLength: 1, maxLength: 2 }),
 };
 
-/** Maps the wording in the schemas of 0.3.0 to the current wording. */
-const REWORDED: Readonly<Record<string, string>> = {
-  "a text": "a string",
-  "a moment": "a timestamp",
-  "passwords by their hashes": "a map from hashes to passwords",
-  "as shop.* or shop.orders": "a scope such as shop.* or shop.orders",
-  "as /CN=name": "a subject such as /CN=name",
-  "0 to 2 hashes of passwords": "0 to 2 password hashes",
-  "1 to 2 hashes of passwords": "1 to 2 password hashes",
-};
-
 interface Schema {
   readonly type: string;
   readonly message?: unknown;
@@ -59,7 +48,7 @@ interface Schema {
 function arbitraryScalar({ message }: Schema): fc.Arbitrary<unknown> {
   const messageText = typeof message === "function" ? String(message({ input: undefined })) : "";
   const expected = /^must be (.*); got nothing$/.exec(messageText)?.[1] ?? "";
-  const known = VALUES[REWORDED[expected] ?? expected];
+  const known = VALUES[expected];
   if (known === undefined) throw new Error(`VALUES lacks ${expected}`);
   return known;
 }
@@ -79,16 +68,26 @@ function arbitraryValue(schema: Schema): fc.Arbitrary<unknown> {
   const requiredKeys = entries.filter(([, { type }]) => type !== "optional").map(([key]) => key);
   const fields = Object.fromEntries(entries.map(([key, one]) => [key, arbitraryValue(one)]));
   const object = fc.record(fields, { requiredKeys });
-  return schema.pipe
-    ? object.filter((value) => typeof parseWireMessage(schema as never, value) !== "string")
-    : object;
+  return schema.pipe ? keepValid(schema, object) : object;
+}
+
+const MAX_REJECTIONS = 2_000;
+
+/** A plain filter would loop forever if the schema rejected every value. */
+function keepValid(schema: Schema, values: fc.Arbitrary<unknown>): fc.Arbitrary<unknown> {
+  let rejections = 0;
+  return values.filter((value) => {
+    const parsed: unknown = parseWireMessage(schema as never, value);
+    rejections = typeof parsed === "string" ? rejections + 1 : 0;
+    if (rejections > MAX_REJECTIONS) throw new Error(`no generated value is valid: ${String(parsed)}`);
+    return rejections === 0;
+  });
 }
 
 /** Generates valid messages as they arrive after JSON serialisation. */
 export const arbitraryMessage = <Of extends Parameters<typeof parseWireMessage>[0]>(
   schema: Of,
 ): fc.Arbitrary<InferMessage<Of>> =>
-  arbitraryValue(schema as unknown as Schema)
+  keepValid(schema as unknown as Schema, arbitraryValue(schema as unknown as Schema))
     .map((value) => parseWireMessage(schema, value))
-    .filter((message) => typeof message !== "string")
     .map((message) => JSON.parse(JSON.stringify(message)) as InferMessage<Of>);

@@ -14,7 +14,7 @@ import { RAFT_MESSAGE_SCHEMAS } from "../../../api/wire/raft";
 import { parseWireMessage, type InferMessage } from "../../../api/wire/schema";
 import { DESIRED_ACCOUNTS_SCHEMA } from "../../../api/wire/users";
 import { arbitraryMessage } from "../../released/messages/arbitrary";
-import sent from "../../released/messages/testdata/09f228060.json";
+import sent from "../../released/messages/testdata/9a3ef729a.json";
 import { chooseTestSize } from "../../kit/variants";
 
 type Schema = Parameters<typeof parseWireMessage>[0];
@@ -23,7 +23,7 @@ const {
   parseWireMessage: parseReleased,
   RAFT_MESSAGE_SCHEMAS: raftSchemas,
   ...otherSchemas
-} = createRequire(__filename)("../../released/messages/testdata/09f228060.cjs");
+} = createRequire(__filename)("../../released/messages/testdata/9a3ef729a.cjs");
 
 describe("the previous release's messages are accepted", () => {
   test("by members", () => {
@@ -54,14 +54,11 @@ const each = <Of extends Schema>(schema: Of, take: (message: InferMessage<Of>) =
     numRuns: chooseTestSize({ quick: 20, full: 100 }),
   });
 
-/** Release 0.6.0 skips an account whose state it does not know, and reads the rest of the report. */
-const withoutBlockedAccounts = (message: unknown): unknown =>
-  JSON.parse(JSON.stringify(message), (_, value) =>
-    Array.isArray(value) ? value.filter((item) => item?.state !== "blocked") : value,
-  );
-
 describe("the previous release's message schemas", () => {
-  const released = Object.entries<Schema>({ ...raftSchemas, ...otherSchemas });
+  // An enumeration is no message, and is checked as a field of the messages that contain it.
+  const released = Object.entries<Schema>({ ...raftSchemas, ...otherSchemas }).filter(
+    ([, { type }]) => type !== "picklist",
+  );
   const current: Record<string, Schema> = { ...RAFT_MESSAGE_SCHEMAS };
   beforeAll(async () => {
     const folder = join(__dirname, "../../../api/wire");
@@ -83,12 +80,10 @@ describe("the previous release's message schemas", () => {
 
   test.each(released)("%s: the release accepts what the current code can send", async (name, schema) => {
     await each(current[name], (message) => {
-      // The link of 0.6.0 answers with an error, and the agent asks again until the link has been replaced.
-      if ((message as { about?: string }).about === "withdrawals") return;
       const parsed = parseReleased(schema, message);
       expect(parsed, String(parsed)).toBeTypeOf("object");
       // The release drops fields that were added later, and must read the others unchanged.
-      expect(withoutBlockedAccounts(message)).toMatchObject(JSON.parse(JSON.stringify(parsed)));
+      expect(message).toMatchObject(JSON.parse(JSON.stringify(parsed)));
     });
   });
 });

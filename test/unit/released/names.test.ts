@@ -12,7 +12,7 @@ import {
   buildSystemSecretValues,
 } from "../../../capabilities/accounts/credentials/secrets";
 import { buildConnectionSecretValues } from "../../../capabilities/accounts/users/connection";
-import released from "../../released/names/09f228060.json";
+import released from "../../released/names/9a3ef729a.json";
 import { listPublicNames, type PublicNames } from "../../released/names/publicNames";
 
 const ROOT = join(__dirname, "../../..");

@@ -43,7 +43,7 @@ spec:
       annotations:
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: bin,run,tmp,keyring
         porpoise.dev/revision: d8c7fcbb50
-        porpoise.dev/release: 0.7.0
+        porpoise.dev/release: 0.8.0
         porpoise.dev/requested-image: localhost/porpoise/mysql:9.7
         porpoise.dev/config: '{"binlog_expire_logs_seconds":"604800","innodb_buffer_pool_size":"536870912","innodb_redo_log_capacity":"268435456","max_connections":"100","temptable_max_ram":"67108864"}'
     spec:

@@ -45,7 +45,7 @@ spec:
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: bin,run,tmp
         note: x
         porpoise.dev/revision: 8f67097300
-        porpoise.dev/release: 0.7.0
+        porpoise.dev/release: 0.8.0
         porpoise.dev/requested-image: example/mysql:9.7.4
         porpoise.dev/config: '{"binlog_expire_logs_seconds":"604800","innodb_buffer_pool_size":"12025069568","innodb_redo_log_capacity":"4294967296","max_connections":"800","replica_parallel_workers":"8","skip_name_resolve":"ON","table_definition_cache":"4000","table_open_cache":"8000","temptable_max_ram":"1073741824"}'
     spec:

@@ -43,7 +43,7 @@ spec:
       annotations:
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: bin,run,tmp
         porpoise.dev/revision: d52ce99453
-        porpoise.dev/release: 0.7.0
+        porpoise.dev/release: 0.8.0
         porpoise.dev/requested-image: docker.io/library/mysql:9.7
         porpoise.dev/config: '{}'
     spec:

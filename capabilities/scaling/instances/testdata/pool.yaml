@@ -46,7 +46,7 @@ spec:
       annotations:
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: bin,run,tmp
         porpoise.dev/revision: e6ef2cf916
-        porpoise.dev/release: 0.7.0
+        porpoise.dev/release: 0.8.0
         porpoise.dev/requested-image: localhost/porpoise/mysql:9.7
         porpoise.dev/config: '{"binlog_expire_logs_seconds":"604800","innodb_buffer_pool_size":"2147483648","innodb_redo_log_capacity":"1073741824","max_connections":"400","temptable_max_ram":"268435456"}'
     spec:

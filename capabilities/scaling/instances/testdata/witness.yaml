@@ -45,7 +45,7 @@ spec:
       annotations:
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: bin,run,tmp
         porpoise.dev/revision: 18a2fcbf49
-        porpoise.dev/release: 0.7.0
+        porpoise.dev/release: 0.8.0
         porpoise.dev/requested-image: localhost/porpoise/mysql:9.7
     spec:
       serviceAccountName: shop

@@ -10,7 +10,7 @@ import { MYSQL_ADMIN_PORT } from "../../../../api/wire/agent";
 import { digestActiveCertificate } from "../../../../api/plan/activeCertificate";
 import { createTestCa, writeCertificates, type TestCertificateAuthority } from "../../../kit/certificates";
 import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../../../kit/process/cluster";
-import { buildReleasedPrograms, RELEASE_0_6_0, replaceAgents } from "../../../kit/process/releasedAgents";
+import { buildReleasedPrograms, RELEASE_0_7_0, replaceAgents } from "../../../kit/process/releasedAgents";
 import { waitUntil } from "../../../kit/waits";
 import { renewLoopbackCertificate, readPresentedCommonName } from "../../../kit/lab/certificates";
 import { startFirstTerm } from "../../../kit/lab/firstTerm";
@@ -27,7 +27,7 @@ let company: TestCertificateAuthority;
 
 beforeAll(async () => {
   // Later agents start every mysqld with the port.
-  cluster = await startRelaxedCluster({ subnet: 21, programs: await buildReleasedPrograms(RELEASE_0_6_0) });
+  cluster = await startRelaxedCluster({ subnet: 21, programs: await buildReleasedPrograms(RELEASE_0_7_0) });
   await initialiseForWriters(cluster, TIMEOUT_MS);
   await replaceAgents(cluster);
   writer = new UniqueIdWriter(cluster, "certificates", 50);

@@ -23,12 +23,16 @@ __export(stdin_exports, {
   ACCOUNTS_INSPECTION_SCHEMA: () => ACCOUNTS_INSPECTION_SCHEMA,
   ACCOUNTS_REPORT_SCHEMA: () => ACCOUNTS_REPORT_SCHEMA,
   ACCOUNT_FINGERPRINT_SCHEMA: () => ACCOUNT_FINGERPRINT_SCHEMA,
+  ACCOUNT_SESSION_LIMITS_SCHEMA: () => ACCOUNT_SESSION_LIMITS_SCHEMA,
   AGENT_ROUTE_SCHEMA: () => AGENT_ROUTE_SCHEMA,
   AGENT_UPDATE_RESPONSE_SCHEMA: () => AGENT_UPDATE_RESPONSE_SCHEMA,
   ARCHIVE_STATE_SCHEMA: () => ARCHIVE_STATE_SCHEMA,
+  BINLOG_ACCESS: () => BINLOG_ACCESS,
+  BINLOG_ACCOUNTS_SCHEMA: () => BINLOG_ACCOUNTS_SCHEMA,
   CHECKSUM_REQUEST_SCHEMA: () => CHECKSUM_REQUEST_SCHEMA,
   CHECKSUM_RESPONSE_SCHEMA: () => CHECKSUM_RESPONSE_SCHEMA,
   CLUSTER_INTENT_SCHEMA: () => CLUSTER_INTENT_SCHEMA,
+  CLUSTER_SESSION_LIMITS_SCHEMA: () => CLUSTER_SESSION_LIMITS_SCHEMA,
   COPY_CORRUPTION_SCHEMA: () => COPY_CORRUPTION_SCHEMA,
   CORRUPTION_RECORD_SCHEMA: () => CORRUPTION_RECORD_SCHEMA,
   CORRUPTION_SCHEMA: () => CORRUPTION_SCHEMA,
@@ -39,6 +43,7 @@ __export(stdin_exports, {
   DRAIN_RESPONSE_SCHEMA: () => DRAIN_RESPONSE_SCHEMA,
   EXTERNAL_ROWS_SCHEMA: () => EXTERNAL_ROWS_SCHEMA,
   EXTERNAL_SERVER_STATE_SCHEMA: () => EXTERNAL_SERVER_STATE_SCHEMA,
+  FORWARDED_DRAIN_REQUEST_SCHEMA: () => FORWARDED_DRAIN_REQUEST_SCHEMA,
   GROUP_MEMBER_REPORT_SCHEMA: () => GROUP_MEMBER_REPORT_SCHEMA,
   INTENT_RESPONSE_SCHEMA: () => INTENT_RESPONSE_SCHEMA,
   IN_PLACE_REBUILD_REQUEST_SCHEMA: () => IN_PLACE_REBUILD_REQUEST_SCHEMA,
@@ -61,10 +66,15 @@ __export(stdin_exports, {
   QUORUM_RECOVERY_REQUEST_SCHEMA: () => QUORUM_RECOVERY_REQUEST_SCHEMA,
   QUORUM_RECOVERY_RESULT_SCHEMA: () => QUORUM_RECOVERY_RESULT_SCHEMA,
   RAFT_MESSAGE_SCHEMAS: () => RAFT_MESSAGE_SCHEMAS,
+  READ_SERVICES_REQUEST_SCHEMA: () => READ_SERVICES_REQUEST_SCHEMA,
+  READ_SERVICES_RESPONSE_SCHEMA: () => READ_SERVICES_RESPONSE_SCHEMA,
   RECORD_ANNOTATION_SCHEMA: () => RECORD_ANNOTATION_SCHEMA,
   REMOTE_PRIMARY_STATE_SCHEMA: () => REMOTE_PRIMARY_STATE_SCHEMA,
+  REPLICA_CLUSTER_ANNOUNCEMENT_SCHEMA: () => REPLICA_CLUSTER_ANNOUNCEMENT_SCHEMA,
   ROOT_BLOCKER_SCHEMA: () => ROOT_BLOCKER_SCHEMA,
   SCHEMA_CHECK_RESULT_SCHEMA: () => SCHEMA_CHECK_RESULT_SCHEMA,
+  SERVICE_PROBE_REQUEST_SCHEMA: () => SERVICE_PROBE_REQUEST_SCHEMA,
+  SERVICE_PROBE_RESPONSE_SCHEMA: () => SERVICE_PROBE_RESPONSE_SCHEMA,
   SESSION_LIST_SCHEMA: () => SESSION_LIST_SCHEMA,
   SITE_STATUS_SCHEMA: () => SITE_STATUS_SCHEMA,
   SOURCE_CLUSTER_INTENT_SCHEMA: () => SOURCE_CLUSTER_INTENT_SCHEMA,
@@ -73,12 +83,16 @@ __export(stdin_exports, {
   SUSPECT_PAGE_SCHEMA: () => SUSPECT_PAGE_SCHEMA,
   SWITCHOVER_REQUEST_SCHEMA: () => SWITCHOVER_REQUEST_SCHEMA,
   SWITCHOVER_RESPONSE_SCHEMA: () => SWITCHOVER_RESPONSE_SCHEMA,
+  TABLE_CHECKSUMS_REQUEST_SCHEMA: () => TABLE_CHECKSUMS_REQUEST_SCHEMA,
+  TABLE_CHECKSUMS_RESPONSE_SCHEMA: () => TABLE_CHECKSUMS_RESPONSE_SCHEMA,
   TOP_STATEMENTS_SCHEMA: () => TOP_STATEMENTS_SCHEMA,
   TRANSACTION_SKIP_REQUEST_SCHEMA: () => TRANSACTION_SKIP_REQUEST_SCHEMA,
   UPGRADE_CHECK_RESPONSE_SCHEMA: () => UPGRADE_CHECK_RESPONSE_SCHEMA,
   USER_DECLARATION: () => USER_DECLARATION,
   VERIFICATION_REPORT_SCHEMA: () => VERIFICATION_REPORT_SCHEMA,
   VERIFICATION_REQUEST_SCHEMA: () => VERIFICATION_REQUEST_SCHEMA,
+  WITHDRAWALS_RESPONSE_SCHEMA: () => WITHDRAWALS_RESPONSE_SCHEMA,
+  WITHDRAWAL_SCHEMA: () => WITHDRAWAL_SCHEMA,
   WRITER_ROLE_REQUEST_SCHEMA: () => WRITER_ROLE_REQUEST_SCHEMA,
   WRITER_ROLE_RESPONSE_SCHEMA: () => WRITER_ROLE_RESPONSE_SCHEMA,
   WRITE_PROBE_SCHEMA: () => WRITE_PROBE_SCHEMA,
@@ -250,12 +264,37 @@ var PASSWORDS_RESPONSE_SCHEMA = objectSchema({
 
 // api/wire/users.ts
 var import_valibot3 = require("valibot");
+
+// api/wire/sessionLimits.ts
+var TIME_LIMIT_NAMES = ["statementTime", "idleTransaction"];
+var SESSION_LIMIT_NAMES = [...TIME_LIMIT_NAMES, "ddlQueue", "replicationBlock"];
+var COMMON_LIMITS = {
+  statementTime: (0, import_valibot2.optional)(countSchema),
+  idleTransaction: (0, import_valibot2.optional)(countSchema),
+  reportOnly: (0, import_valibot2.optional)(listSchema(enumSchema(...SESSION_LIMIT_NAMES)))
+};
+var CLUSTER_SESSION_LIMITS_SCHEMA = objectSchema({
+  ...COMMON_LIMITS,
+  ddlQueue: (0, import_valibot2.optional)(countSchema),
+  replicationBlock: (0, import_valibot2.optional)(countSchema),
+  exemptAccounts: (0, import_valibot2.optional)(listSchema(nameSchema))
+});
+var ACCOUNT_SESSION_LIMITS_SCHEMA = objectSchema({
+  ...COMMON_LIMITS,
+  exempt: trueOrAbsentSchema,
+  /** The account's namespace is not trusted, so the cluster's limits apply as well. */
+  isTenant: trueOrAbsentSchema
+});
+
+// api/wire/users.ts
+var compromisedAt = (0, import_valibot2.optional)(nameSchema);
 var DESIRED_LOGIN = objectSchema({
   /** "Secret shop-app" */
   owner: nameSchema,
   name: nameSchema,
   /** The password hashes, as for a user. */
-  hashes: passwordHashesSchema(1)
+  hashes: passwordHashesSchema(1),
+  compromisedAt
 });
 var PASSWORD_POLICY = objectSchema({
   minLength: (0, import_valibot2.optional)(countSchema),
@@ -290,6 +329,7 @@ var ACCOUNT_LIMITS = objectSchema({
   updatesPerHour: countSchema,
   connectionsPerHour: countSchema
 });
+var BINLOG_ACCESS = enumSchema("direct", "gateway", "keep", "keepWhileUsed");
 var USER_DECLARATION = objectSchema({
   ...OWNED_OBJECT,
   hosts: (0, import_valibot3.pipe)(
@@ -310,9 +350,15 @@ var USER_DECLARATION = objectSchema({
   /** Role names, all with host %. */
   roles: listSchema(nameSchema),
   limits: ACCOUNT_LIMITS,
+  sessionLimits: (0, import_valibot2.optional)(ACCOUNT_SESSION_LIMITS_SCHEMA),
   locked: booleanSchema,
   /** The encrypted login for replica clusters (docs/adr/0058). If absent, the stored one is kept. */
-  sealedLogin: (0, import_valibot2.optional)(nameSchema)
+  sealedLogin: (0, import_valibot2.optional)(nameSchema),
+  /** The cluster allows the resource's namespace but does not trust it (api/mysql/grantRules.ts). */
+  isTenant: trueOrAbsentSchema,
+  /** If absent, the account and the admin preset can stream directly. */
+  binlogAccess: (0, import_valibot2.optional)(BINLOG_ACCESS),
+  compromisedAt
 });
 var DESIRED_USER = (0, import_valibot3.pipe)(
   USER_DECLARATION,
@@ -336,8 +382,13 @@ var DESIRED_ACCOUNTS_SCHEMA = objectSchema({
   /** Identifies this document. The report says which revision is being applied. */
   revision: nameSchema,
   users: listSchema(DESIRED_USER),
+  /**
+   * Users whose password is unknown, for example because its Secret is missing. Their existing accounts keep
+   * their passwords and certificate subjects, and follow the rest of the declaration. No account is created or
+   * adopted. They are reported with `users`.
+   */
+  usersWithoutPassword: (0, import_valibot2.optional)(listSchema(USER_DECLARATION)),
   databases: listSchema(DESIRED_DATABASE),
-  /** Agents up to 0.3.0 ignore this, and require `adopt`. */
   handover: (0, import_valibot2.optional)(ACCOUNT_HANDOVER),
   policy: (0, import_valibot2.optional)(PASSWORD_POLICY),
   /** MySQL Router may accept plain-text logins, and has to know which accounts require TLS. */
@@ -389,26 +440,41 @@ var ACCOUNTS_INSPECTION_SCHEMA = objectSchema({
 // api/wire/accountsReport.ts
 var import_valibot4 = require("valibot");
 var MAX_TEXT_LENGTH = 1024;
-var MAX_HOSTS = 32;
+var MAX_REPORTED_ITEMS = 32;
 var boundedText = truncatedStringSchema(MAX_TEXT_LENGTH);
+var boundedList = (0, import_valibot4.pipe)(
+  (0, import_valibot4.array)(boundedText),
+  (0, import_valibot4.transform)((items) => items.slice(0, MAX_REPORTED_ITEMS))
+);
 var DECLARED_STATE = objectSchema({
   owner: stringSchema,
   /**
-   * `applied`: MySQL matches the declaration. `absent`: it does not exist in MySQL. `refused`: `why` gives
-   * the problem.
+   * `applied`: MySQL matches the declaration, apart from `waitingGrants`. `absent`: it does not exist in MySQL,
+   * apart from the locked accounts in `keptDefiners`. `blocked`: another session holds a lock, `why` names that
+   * session, and the agent retries. `refused`: `why` gives the problem.
    */
-  state: enumSchema("applied", "absent", "refused"),
+  state: enumSchema("applied", "absent", "blocked", "refused"),
   /** An error message from MySQL or from the agent. */
   why: (0, import_valibot2.optional)(boundedText),
   /** For a user: the desired passwords are set on every host, even if something else was rejected. */
   hasPasswords: trueOrAbsentSchema,
+  /** For a user: none of its accounts can log in, even if something else was rejected. */
+  isLocked: trueOrAbsentSchema,
+  /** For a user: its sessions have been ended for the declared `compromisedAt`. */
+  hasEndedSessions: trueOrAbsentSchema,
   /** For a user: the hosts for which the account exists. */
-  hosts: (0, import_valibot2.optional)(
-    (0, import_valibot4.pipe)(
-      (0, import_valibot4.array)(boundedText),
-      (0, import_valibot4.transform)((hosts) => hosts.slice(0, MAX_HOSTS))
-    )
-  ),
+  hosts: (0, import_valibot2.optional)(boundedList),
+  /** For a user: the grants whose table does not exist yet, such as "SELECT on app.orders". */
+  waitingGrants: (0, import_valibot2.optional)(boundedList),
+  /** For a user: the revocations that wait for a grant to succeed, such as "INSERT on app.*". */
+  delayedRevocations: (0, import_valibot2.optional)(boundedList),
+  /**
+   * For a user: the objects whose definer is one of its accounts that is no longer declared, such as
+   * "trigger app.audit (migrator@%)". The agent drops such an account when it defines nothing.
+   */
+  keptDefiners: (0, import_valibot2.optional)(boundedList),
+  /** For a user: the objects that it defines and cannot run, such as "event app.purge (needs EVENT on app.*)". */
+  brokenObjects: (0, import_valibot2.optional)(boundedList),
   /** The most recent manual change in MySQL that the agent reverted, and when (RFC 3339). */
   corrected: (0, import_valibot2.optional)(objectSchema({ at: boundedText, what: boundedText }))
 });
@@ -459,7 +525,7 @@ var ARCHIVE_GAP = objectSchema({
    * is never recorded in a segment, because it ends when its objects are put back.
    */
   firstMissing: (0, import_valibot2.optional)(countSchema),
-  /** No transactions are missing, but encryption was enabled, disabled or switched to another key here. */
+  /** No transactions are missing, but the key of the later segments does not open the earlier ones. */
   isOtherKey: trueOrAbsentSchema,
   /** A new timeline starts at `until`. Only a backup that began after that closes the gap. */
   fork: (0, import_valibot2.optional)(objectSchema({ timeline: countSchema, cause: enumSchema(...FORK_CAUSES) }))
@@ -490,7 +556,7 @@ var ARCHIVE_STATE_SCHEMA = objectSchema({
   gap: (0, import_valibot5.fallback)((0, import_valibot2.optional)(ARCHIVE_GAP), void 0),
   /** The most recent hole that makes part of the `keep` period unrestorable, even if a backup bridges it. */
   hole: (0, import_valibot5.fallback)((0, import_valibot2.optional)(ARCHIVE_GAP), void 0),
-  /** The newest backup, if its key differs from the archive's and no change of the archive's key explains that. */
+  /** The newest backup, if the archiver has not been given its key and no gap explains that. */
   backupWithOtherKey: (0, import_valibot5.fallback)((0, import_valibot2.optional)(truncatedStringSchema(MAX_PROBLEM_LENGTH)), void 0),
   /** The archive is much longer than `keep`: it starts at `since`, for the sake of this backup or folder. */
   overdue: (0, import_valibot5.fallback)(
@@ -509,6 +575,20 @@ var ARCHIVE_STATE_SCHEMA = objectSchema({
    * omit this.
    */
   timelineStarts: (0, import_valibot5.fallback)((0, import_valibot2.optional)(listSchema(timestampSchema)), void 0)
+});
+
+// api/wire/binlogAccounts.ts
+var BINLOG_ACCOUNTS_SCHEMA = objectSchema({
+  /** The users that have a streaming account, and so need the gateway. */
+  gateway: listSchema(stringSchema),
+  /** The accounts that can stream without the gateway, other than Porpoise's own. */
+  direct: listSchema(
+    objectSchema({
+      user: stringSchema,
+      host: stringSchema,
+      reason: enumSchema("Declared", "Retained", "CreatedWithSql")
+    })
+  )
 });
 
 // api/wire/corruption.ts
@@ -572,6 +652,7 @@ var MEMBER_LOAD_SCHEMA = objectSchema({
 
 // api/wire/drain.ts
 var DRAIN_RESPONSE_SCHEMA = objectSchema({ connections: countSchema });
+var FORWARDED_DRAIN_REQUEST_SCHEMA = objectSchema({ address: nameSchema });
 
 // api/wire/externalServer.ts
 var MIGRATED_CHANGE_MARKER_SCHEMA = objectSchema({ id: stringSchema, object: (0, import_valibot2.optional)(stringSchema) });
@@ -579,7 +660,7 @@ var ACCOUNT_FINGERPRINT_SCHEMA = objectSchema({
   password: stringSchema,
   privileges: stringSchema,
   isLocked: booleanSchema,
-  /** TLS requirements, limits, password options, grant options and default roles. Absent in earlier releases. */
+  /** TLS requirements, limits, password options, grant options and default roles. */
   options: (0, import_valibot2.optional)(stringSchema)
 });
 var EXTERNAL_SERVER_STATE_SCHEMA = objectSchema({
@@ -594,7 +675,7 @@ var EXTERNAL_SERVER_STATE_SCHEMA = objectSchema({
   open: (0, import_valibot2.optional)(stringSchema),
   /** Whether the endpoints are read-only for administrators too. */
   isSealed: booleanSchema,
-  /** The accounts that can write despite `read_only`. Earlier releases do not report them. */
+  /** The accounts that can write despite `read_only`. */
   bypassers: (0, import_valibot2.optional)(listSchema(stringSchema)),
   /** Absent while the link is not streaming the binary log. */
   lastChange: (0, import_valibot2.optional)(MIGRATED_CHANGE_MARKER_SCHEMA),
@@ -602,6 +683,8 @@ var EXTERNAL_SERVER_STATE_SCHEMA = objectSchema({
   accounts: (0, import_valibot2.optional)(
     listSchema(objectSchema({ name: stringSchema, fingerprint: (0, import_valibot2.optional)(ACCOUNT_FINGERPRINT_SCHEMA) }))
   ),
+  /** The agent reports these sentences in place of `accounts`, one for each account that has changed since the copy. */
+  accountChanges: (0, import_valibot2.optional)(listSchema(stringSchema)),
   /** The blockers that the migration checks found. */
   obstacles: (0, import_valibot2.optional)(listSchema(stringSchema)),
   /** Their warnings, which do not block the migration. */
@@ -633,6 +716,12 @@ var GROUP_MEMBER_REPORT_SCHEMA = objectSchema({
   group: (0, import_valibot2.optional)(LAST_GROUP),
   /** The members that its group lists, in any state. */
   lists: (0, import_valibot2.optional)(listSchema(nameSchema)),
+  /** The desired instances that have been online. Commits need a majority of them. */
+  established: (0, import_valibot2.optional)(listSchema(nameSchema)),
+  /** The member will leave the group as soon as no other member counts on it. */
+  isLeaving: trueOrAbsentSchema,
+  /** The server UUIDs of the members that must not leave the group yet. */
+  countsOn: (0, import_valibot2.optional)(listSchema(stringSchema)),
   primary: (0, import_valibot2.optional)(nameSchema),
   /** The group is in multi-primary mode, which a joining member must know. */
   isMulti: trueOrAbsentSchema,
@@ -667,7 +756,7 @@ var GROUP_MEMBER_REPORT_SCHEMA = objectSchema({
   /** The member lags because its applier is waiting for a client's lock. */
   waitsForLock: trueOrAbsentSchema,
   address: stringSchema,
-  /** The pod's node. Agents of earlier releases omit it. */
+  /** The pod's node. */
   node: (0, import_valibot2.optional)(stringSchema),
   /** Absent for pods that were created before 0.6.0. */
   podUid: (0, import_valibot2.optional)(stringSchema)
@@ -850,17 +939,19 @@ var SITE_STATUS_SCHEMA = objectSchema({
   lagMs: (0, import_valibot2.optional)(countSchema),
   /** The number of transactions received but not yet applied. */
   backlog: (0, import_valibot2.optional)(countSchema),
+  /** The MySQL version that wrote the last binary log received from a source cluster. */
+  sourceVersion: (0, import_valibot2.optional)(stringSchema),
   /** Why replication has stopped. */
   problem: (0, import_valibot2.optional)(stringSchema),
   /** The problem is a transaction that the applier cannot execute. */
   hasApplierError: (0, import_valibot2.optional)(booleanSchema),
   /** That transaction's GTID, if known. */
   failedGtid: (0, import_valibot2.optional)(gtidSetSchema),
-  /** The problem is that the source has purged binary logs that this cluster needs. Since 0.6.0. */
+  /** The problem is that the source has purged binary logs that this cluster needs. */
   isSourcePurged: (0, import_valibot2.optional)(booleanSchema),
-  /** The session whose lock replication is waiting for. Since 0.6.0. */
+  /** The session whose lock replication is waiting for. */
   blocker: (0, import_valibot2.optional)(ROOT_BLOCKER_SCHEMA),
-  /** The leader rejects clients, because their locks delayed a promotion. Since 0.6.0. */
+  /** The leader rejects clients, because their locks delayed a promotion. */
   rejectsClients: (0, import_valibot2.optional)(booleanSchema),
   /** Transactions that the source is known to have and this cluster lacks. */
   missingGtids: (0, import_valibot2.optional)(gtidSetSchema),
@@ -891,7 +982,7 @@ var WRITER_ROLE_RESPONSE_SCHEMA = objectSchema({
   gtids: gtidSetSchema,
   /** For `awaitGtids`, `forcePromotion` and `markExecuted`: the number of transactions still missing. */
   missing: countSchema,
-  /** The UUIDs under which its own cluster commits. Agents before 0.4.0 do not send them. */
+  /** The UUIDs under which its own cluster commits. */
   clusterUuids: (0, import_valibot2.optional)(listSchema(stringSchema)),
   purged: (0, import_valibot2.optional)(gtidSetSchema),
   /** The transactions that the cluster had at its last forced promotion. */
@@ -915,9 +1006,7 @@ var DESIRED_MEMBER = (0, import_valibot6.pipe)(
   objectSchema({
     /** Instance name, e.g. "shop-0". */
     name: nameSchema,
-    /**
-     * A voter acknowledges commits and votes. A witness votes but holds no data. A learner only replicates.
-     */
+    /** A voter acknowledges commits and votes. A witness votes but holds no data. A learner only replicates. */
     role: enumSchema("voter", "witness", "learner"),
     /** A learner's pool, which is served by Service `<c>-<pool>`. */
     pool: (0, import_valibot2.optional)(nameSchema),
@@ -952,6 +1041,8 @@ var LOG_OUTPUT = objectSchema({
   general: (0, import_valibot2.optional)(booleanSchema),
   /** A subset of the general log: connects, disconnects, and statements that change more than rows. */
   audit: (0, import_valibot2.optional)(booleanSchema),
+  /** The audit log also has all other statements of the sessions with these user names. */
+  auditUsers: (0, import_valibot2.optional)(listSchema(stringSchema)),
   /** Prints statements with their literal values, which are omitted by default. */
   values: (0, import_valibot2.optional)(booleanSchema),
   /** Prints all of the pod's output as JSON. By default each line starts with the process name. */
@@ -963,6 +1054,14 @@ var BINLOG_SIZE_LIMIT = objectSchema({
   maxBytes: countSchema,
   /** Only these transactions may be purged by size. Absent if the cluster has no archive. */
   archived: (0, import_valibot2.optional)(gtidSetSchema)
+});
+var EARLY_PURGE = objectSchema({
+  /** The usage of its volume from which a member purges the binary logs that nobody needs. */
+  usedPercent: countSchema,
+  /** Absent if the cluster has no archive. */
+  archived: (0, import_valibot2.optional)(gtidSetSchema),
+  /** The transactions that each replica cluster has, by a name for messages. */
+  replicaClusters: mapSchema(gtidSetSchema)
 });
 var TIMING = objectSchema({
   heartbeatMs: countSchema,
@@ -992,7 +1091,7 @@ var CLUSTER_INTENT_SCHEMA = objectSchema({
   formerClusterIds: listSchema(uuidSchema),
   /**
    * The ID that a data swap gives the cluster if it commits. It is sent with `stopped`. A later intent that does
-   * not name this ID revokes it. Since 0.6.0.
+   * not name this ID revokes it.
    */
   pendingClusterId: (0, import_valibot2.optional)(uuidSchema),
   /** The pending IDs that were never committed, oldest first. Each agent maintains this list on its volume. */
@@ -1004,6 +1103,8 @@ var CLUSTER_INTENT_SCHEMA = objectSchema({
   autoFailover: booleanSchema,
   /** `spec.failover.onDivergence: rebuild`. By default a diverged replica waits for an administrator. */
   rebuildDiverged: (0, import_valibot2.optional)(booleanSchema),
+  /** `spec.failover.durability: process`. By default a voter flushes before it acknowledges. */
+  durability: (0, import_valibot2.optional)(enumSchema("process")),
   /** `spec.failover.catchUpDelay`. By default the leader adapts the delay to the write load. */
   catchUpDelayMs: (0, import_valibot2.optional)(countSchema),
   /** `spec.failover.drainDelay`. If absent, the agent's default applies. */
@@ -1039,6 +1140,8 @@ var CLUSTER_INTENT_SCHEMA = objectSchema({
    * encryption.
    */
   keyRotation: (0, import_valibot2.optional)(nameSchema),
+  /** The primary enables the scheduled events that restores have put under these holds. */
+  releasedHolds: (0, import_valibot2.optional)(listSchema(stringSchema)),
   /** The instances whose mysqld must stay stopped while their pods run. */
   fenced: (0, import_valibot2.optional)(listSchema(FENCED_INSTANCE)),
   /** The instances that are being rebuilt. On an empty volume, they clone instead of replaying binary logs. */
@@ -1052,16 +1155,24 @@ var CLUSTER_INTENT_SCHEMA = objectSchema({
    * pods' primary address family.
    */
   bothFamilies: (0, import_valibot2.optional)(booleanSchema),
+  /** `spec.limits`. By default only `replicationBlock` applies. */
+  sessionLimits: (0, import_valibot2.optional)(CLUSTER_SESSION_LIMITS_SCHEMA),
+  /** The ports other than 3306 of the Services "primary" and "replicas" and of the pools, by those names. */
+  servicePorts: (0, import_valibot2.optional)(mapSchema(countSchema)),
   /** By default only the error log is printed, as text. */
   logs: (0, import_valibot2.optional)(LOG_OUTPUT),
-  /** `spec.logs.binary.maxSize`. By default binary logs are purged only by age. */
+  /** `spec.logs.binary.maxSize`. */
   binlogLimit: (0, import_valibot2.optional)(BINLOG_SIZE_LIMIT),
+  /** Absent if the user has turned off the expiry of binary logs. */
+  earlyPurge: (0, import_valibot2.optional)(EARLY_PURGE),
   /** Replicas with more replication lag are removed from `<c>-replicas`. */
   maxLagMs: countSchema,
   /** When the primary serves reads in `<c>-replicas` (`spec.services.replicas.usePrimary`). */
   usePrimary: enumSchema("never", "fallback", "always"),
   /** The number of proxy pods that each keep a pool of connections to this member. */
   poolingProxies: (0, import_valibot2.optional)(countSchema),
+  /** InnoDB must not round this member's buffer pool up beyond this size. Absent without a memory limit. */
+  maxPoolBytes: (0, import_valibot2.optional)(countSchema),
   /** The dynamic `[mysqld]` options, with values already rendered for SET GLOBAL. */
   onlineConfig: mapSchema(stringSchema)
 });
@@ -1085,7 +1196,7 @@ var JOB_PROGRESS_SCHEMA = objectSchema({
   part: (0, import_valibot2.optional)(truncatedStringSchema(160)),
   /** Why a request to the store is being retried, such as "no response". */
   storeProblem: (0, import_valibot2.optional)(truncatedStringSchema(40)),
-  /** When the Job last made progress, in milliseconds since the epoch. Older releases omit this. */
+  /** When the Job last made progress, in milliseconds since the epoch. */
   advancedAtMs: (0, import_valibot2.optional)(amount)
 });
 
@@ -1095,7 +1206,8 @@ var LINK_SUBJECT = {
   externalState: "outside",
   rows: "rows",
   feed: "feed",
-  remotePrimary: "far"
+  remotePrimary: "far",
+  withdrawals: "withdrawals"
 };
 var LINK_QUERY_SCHEMA = (0, import_valibot2.variant)("about", [
   /** Returns the external server's state. With `check`, it also runs the migration checks. */
@@ -1108,8 +1220,14 @@ var LINK_QUERY_SCHEMA = (0, import_valibot2.variant)("about", [
    * Runs statements on the external server, in a session that lasts as long as the connection to the link.
    */
   objectSchema({ about: (0, import_valibot2.literal)(LINK_SUBJECT.rows), statements: listSchema(stringSchema) }),
-  /** Returns the feed's status. */
-  objectSchema({ about: (0, import_valibot2.literal)(LINK_SUBJECT.feed), withSource: (0, import_valibot2.optional)(booleanSchema) }),
+  /** Returns the source's withdrawn accounts after this serial (withdrawals.ts). */
+  objectSchema({ about: (0, import_valibot2.literal)(LINK_SUBJECT.withdrawals), after: countSchema }),
+  /** Returns the feed's status. The link announces `applied`, the caller's executed set, to a remote source. */
+  objectSchema({
+    about: (0, import_valibot2.literal)(LINK_SUBJECT.feed),
+    withSource: (0, import_valibot2.optional)(booleanSchema),
+    applied: (0, import_valibot2.optional)(gtidSetSchema)
+  }),
   /** Returns the remote primary's state once it has executed `gtids`, or after `forMs`. */
   objectSchema({ about: (0, import_valibot2.literal)(LINK_SUBJECT.remotePrimary), gtids: gtidSetSchema, forMs: countSchema })
 ]);
@@ -1119,6 +1237,8 @@ var EXTERNAL_ROWS_SCHEMA = objectSchema({
 var LINK_FEED_STATUS_SCHEMA = objectSchema({
   /** For `withSource`: the source's executed GTID set, or why it cannot be read. Absent for an archive. */
   source: (0, import_valibot2.optional)(objectSchema({ gtids: (0, import_valibot2.optional)(gtidSetSchema), error: (0, import_valibot2.optional)(stringSchema) })),
+  /** The MySQL version that wrote the binary log that is being forwarded. */
+  sourceVersion: (0, import_valibot2.optional)(stringSchema),
   /** Present while the link is reading from the archive. */
   archive: (0, import_valibot2.optional)(
     objectSchema({
@@ -1150,8 +1270,25 @@ var MEMORY_SUSPECT_SCHEMA = objectSchema({
   statement: (0, import_valibot2.optional)(stringSchema)
 });
 
+// api/wire/replicaClusters.ts
+var MAX_ANNOUNCED_CLUSTER_IDS = 16;
+var REPLICA_CLUSTER_ANNOUNCEMENT_SCHEMA = objectSchema({
+  name: patternSchema(/^[a-z0-9-]{1,63}\/[a-z0-9.-]{1,63}$/, "a namespace and a name"),
+  /** Oldest first. A restore and a recovery from quorum loss each add one. */
+  clusterIds: boundedListSchema(uuidSchema, MAX_ANNOUNCED_CLUSTER_IDS),
+  /** The series that its primary runs. */
+  series: patternSchema(/^\d{1,4}\.\d{1,4}$/, "a MySQL series"),
+  /** What its primary has executed (docs/adr/0168). The session that reads the binary log cannot update this. */
+  applied: (0, import_valibot2.optional)(gtidSetSchema)
+});
+
 // api/wire/memberStatus.ts
 var TABLE_SAMPLE = objectSchema({ count: numberSchema, examples: listSchema(stringSchema) });
+var EVENT_HOLD = objectSchema({
+  hold: stringSchema,
+  count: numberSchema,
+  examples: listSchema(stringSchema)
+});
 var UNWRITABLE_TABLES = objectSchema({
   /** Tables with neither a primary key nor a unique key that can serve as one. */
   withoutKey: (0, import_valibot2.optional)(TABLE_SAMPLE),
@@ -1171,7 +1308,7 @@ var TABLESPACE_ENCRYPTION = objectSchema({
 var KEYRING_STATUS = objectSchema({
   /** The fingerprint of the user's key, equal on every member. Absent until the keyring has been opened. */
   closedBy: (0, import_valibot2.optional)(stringSchema),
-  /** When that key replaced another one (RFC 3339). Agents up to 0.5.0 omit this and the next field. */
+  /** When that key replaced another one (RFC 3339). */
   keyChangedAt: (0, import_valibot2.optional)(stringSchema),
   /** The key looks like text that a program wrote by accident. */
   hasSuspectKey: trueOrAbsentSchema,
@@ -1183,7 +1320,7 @@ var KEYRING_STATUS = objectSchema({
   rotation: (0, import_valibot2.optional)(stringSchema),
   /** Why this running member would fail to restart. */
   problem: (0, import_valibot2.optional)(stringSchema),
-  /** Absent until the agent has checked them. Agents up to 0.3.0 never do. */
+  /** Absent until the agent has checked them. */
   tablespaces: (0, import_valibot2.optional)(TABLESPACE_ENCRYPTION)
 });
 var DYNAMIC_OPTIONS_STATUS = objectSchema({
@@ -1191,7 +1328,7 @@ var DYNAMIC_OPTIONS_STATUS = objectSchema({
   pending: (0, import_valibot2.optional)(booleanSchema),
   /** MySQL's error for each option whose value it rejected. */
   refused: (0, import_valibot2.optional)(mapSchema(stringSchema)),
-  /** The agent resets removed options to their defaults (earlierReleases.ts). */
+  /** Only release 0.6.0 reads this. */
   takesBack: trueOrAbsentSchema
 });
 var MEMBERSHIP_CHANGE = objectSchema({
@@ -1211,7 +1348,7 @@ var PEER_STATUS = objectSchema({
   answeredMsAgo: (0, import_valibot2.optional)(numberSchema),
   /** The member replicates from this leader. */
   receiving: booleanSchema,
-  /** The member could take part in an election now. Agents up to 0.4.0 omit this. */
+  /** The member could take part in an election now. */
   canVote: (0, import_valibot2.optional)(booleanSchema),
   lagMs: (0, import_valibot2.optional)(numberSchema)
 });
@@ -1225,13 +1362,13 @@ var FAILOVER_RECORD = objectSchema({
   term: numberSchema,
   /** The last primary that was open for writes. It may be the same member as `to`. */
   from: (0, import_valibot2.optional)(stringSchema),
-  /** The term in which `from` was open. Agents up to 0.4.0 omit this, and count any leader as a primary. */
+  /** The term in which `from` was open. */
   fromTerm: (0, import_valibot2.optional)(numberSchema),
   to: stringSchema,
   reason: openEnumSchema(),
   /** The duration of each phase, from the start of the election until the primary accepted writes. */
   phasesMs: mapSchema(numberSchema),
-  /** The time since this member last knew of a primary. Absent if it knew none, and in agents up to 0.3.0. */
+  /** The time since this member last knew of a primary. Absent if it knew none. */
   outageMs: (0, import_valibot2.optional)(numberSchema),
   /** Writes may have stopped before the period that `outageMs` covers. */
   outageIsMinimum: trueOrAbsentSchema
@@ -1243,7 +1380,7 @@ var MEMBER_CLONE_STATUS = objectSchema({
   copiedBytes: (0, import_valibot2.optional)(numberSchema),
   /** MySQL's estimate, which grows with each stage. */
   totalBytes: (0, import_valibot2.optional)(numberSchema),
-  /** The recent rate. Agents up to 0.5.0 omit this. */
+  /** The recent rate. */
   bytesPerSecond: (0, import_valibot2.optional)(numberSchema),
   remainingSeconds: (0, import_valibot2.optional)(numberSchema)
 });
@@ -1255,15 +1392,13 @@ var MEMBER_STATUS_SCHEMA = objectSchema({
   /** The generation of the agent's current intent, or 0 if it has none yet. */
   generation: numberSchema,
   epoch: (0, import_valibot2.optional)(numberSchema),
-  /** Whether the intent forbids electing a primary, and this member accepts no writes. 0.1.0 omits this. */
+  /** Whether the intent forbids electing a primary, and this member accepts no writes. */
   closed: (0, import_valibot2.optional)(booleanSchema),
   /** The cluster that the volume belongs to. Absent until the member has joined one. */
   clusterId: (0, import_valibot2.optional)(stringSchema),
-  /**
-   * The ids that the cluster had before recoveries from quorum loss, oldest first. Absent if there are none.
-   */
+  /** The most recent IDs that the cluster had before restores and recoveries, oldest first. Absent if there are none. */
   formerClusterIds: (0, import_valibot2.optional)(listSchema(stringSchema)),
-  /** These two come from the intent that is stored on the volume. Since 0.6.0. */
+  /** These two come from the intent that is stored on the volume. */
   pendingClusterId: (0, import_valibot2.optional)(stringSchema),
   revokedClusterIds: (0, import_valibot2.optional)(listSchema(stringSchema)),
   /** A role that a later release adds is read as "unknown". */
@@ -1288,25 +1423,29 @@ var MEMBER_STATUS_SCHEMA = objectSchema({
    * On the leader: what it is waiting for before the membership can match the intent. Absent if it matches.
    */
   waitsFor: (0, import_valibot2.optional)(stringSchema),
-  /** On the leader, if `failover.zones` is set. Older agents omit this. */
+  /** On the leader, if `failover.zones` is set. */
   secondZone: (0, import_valibot2.optional)(ZONE_DURABILITY_STATUS),
-  /** On the leader: commits do not wait for any replica. Older agents omit this. */
+  /** On the leader: commits do not wait for any replica. */
   lossy: (0, import_valibot2.optional)(booleanSchema),
   /** Set with the Group Replication topology. */
   group: (0, import_valibot2.optional)(
     objectSchema({
       /** The instances that accept writes, as far as this member knows. */
       writers: listSchema(stringSchema),
-      /** The group is in multi-primary mode, or has not finished leaving it. Older agents omit this. */
+      /** The group is in multi-primary mode, or has not finished leaving it. */
       isMultiPrimary: (0, import_valibot2.optional)(booleanSchema),
+      /** The member rejects writes, because too few of the group's established members are online. */
+      lacksMajority: trueOrAbsentSchema,
       /** The number of transactions queued for certification on this member. */
       certifying: numberSchema,
       /** The number of certification conflicts since this member joined. */
       conflicts: numberSchema
     })
   ),
-  /** On a group's primary: the tables to which Group Replication rejects writes. Older agents omit this. */
+  /** On a group's primary: the tables to which Group Replication rejects writes. */
   unwritableTables: (0, import_valibot2.optional)(UNWRITABLE_TABLES),
+  /** On a writable primary, once it has read its scheduled events. */
+  heldEvents: (0, import_valibot2.optional)(listSchema(EVENT_HOLD)),
   /** On the leader: all its peers, including unresponsive ones. */
   peers: (0, import_valibot2.optional)(listSchema(PEER_STATUS)),
   /**
@@ -1319,7 +1458,7 @@ var MEMBER_STATUS_SCHEMA = objectSchema({
   cause: (0, import_valibot2.optional)(stringSchema),
   /**
    * Classifies `cause`. With "KeyringUnavailable", the encryption keys cannot be read, and no MySQL option
-   * is at fault. Agents up to 0.3.0 send only the text.
+   * is at fault.
    */
   causeReason: (0, import_valibot2.optional)(openEnumSchema()),
   /** Which startup step failed, and why. The member stays closed until a retry succeeds. */
@@ -1333,17 +1472,20 @@ var MEMBER_STATUS_SCHEMA = objectSchema({
   crowd: (0, import_valibot2.optional)(stringSchema),
   rootBlocker: (0, import_valibot2.optional)(ROOT_BLOCKER_SCHEMA),
   mysqld: openEnumSchema(),
-  /** Set while the member receives a clone. Agents up to 0.3.0 omit this. */
+  /** Set while the member receives a clone. */
   clone: (0, import_valibot2.optional)(MEMBER_CLONE_STATUS),
+  /** The CPU architecture, as in the node label kubernetes.io/arch. */
+  architecture: (0, import_valibot2.optional)(stringSchema),
+  /** The architecture of the donors, while the member cannot be cloned because its own differs. */
+  donorArchitecture: (0, import_valibot2.optional)(stringSchema),
   mysqlVersion: (0, import_valibot2.optional)(stringSchema),
   /**
-   * The port on which other members connect to this mysqld, and the port that it replicates from. 0.1.0 omits
-   * this.
+   * The port on which other members connect to this mysqld, and the port that it replicates from.
    */
   ports: (0, import_valibot2.optional)(objectSchema({ members: numberSchema, source: (0, import_valibot2.optional)(numberSchema) })),
   /**
    * Digests (activeCertificate.ts) of the certificates loaded by the agent, by mysqld and by mysqld's
-   * replication port (`entrance`). 0.1.0 omits this.
+   * replication port (`entrance`).
    */
   certificates: (0, import_valibot2.optional)(
     objectSchema({ agent: stringSchema, mysqld: (0, import_valibot2.optional)(stringSchema), entrance: (0, import_valibot2.optional)(stringSchema) })
@@ -1351,41 +1493,44 @@ var MEMBER_STATUS_SCHEMA = objectSchema({
   serverUuid: (0, import_valibot2.optional)(stringSchema),
   executed: (0, import_valibot2.optional)(stringSchema),
   received: (0, import_valibot2.optional)(stringSchema),
-  /** The GTIDs that are no longer in the binary logs. 0.1.0 omits this. */
+  /** The GTIDs that are no longer in the binary logs. */
   purged: (0, import_valibot2.optional)(stringSchema),
   /** A former primary keeps mysqld stopped until it reaches the other members, so its GTIDs are unknown. */
   waitsForOthers: trueOrAbsentSchema,
   /** The replication lag. Absent on a primary or if it is unknown. */
   lagMs: (0, import_valibot2.optional)(numberSchema),
   /**
-   * The cause of the lag and its remedy, as text that follows the member's name. Absent if the member is not
+   * The cause of the lag, as text that follows the member's name. Absent if the member is not
    * lagging or the cause is unknown.
    */
   lagsFor: (0, import_valibot2.optional)(stringSchema),
+  /** The connection whose lock the applier is waiting for. */
+  lagBlockerId: (0, import_valibot2.optional)(numberSchema),
+  /** While the data is stale: whether the member still serves readers, for lack of a fresher one. */
+  staleReaders: (0, import_valibot2.optional)(enumSchema("served", "moved")),
   /** On an otherwise healthy primary: since when (RFC 3339) all writes have been blocked, and by what. */
   writesBlocked: (0, import_valibot2.optional)(objectSchema({ since: stringSchema, by: stringSchema })),
   /** Semi-synchronous clients that this instance disconnected in the last hour, newest first. */
   externalAcknowledgers: (0, import_valibot2.optional)(listSchema(EXTERNAL_ACKNOWLEDGER)),
-  /** Which data-safety fixes the agent has (safetyFixes.ts). Absent before 0.4.0. */
+  /** Which data-safety fixes the agent has (safetyFixes.ts). */
   safetyLevel: (0, import_valibot2.optional)(numberSchema),
-  /** Set while the member's data is known to be corrupt. Older agents omit this. */
+  /** Set while the member's data is known to be corrupt. */
   corruption: (0, import_valibot2.optional)(CORRUPTION_SCHEMA),
   /** GTIDs that make this member diverged; empty when it is not. */
   errant: stringSchema,
-  /** GTIDs that are known to have changed no data, such as FLUSH. Agents up to 0.5.0 omit this. */
+  /** GTIDs that are known to have changed no data, such as FLUSH. */
   harmless: (0, import_valibot2.optional)(stringSchema),
-  /**
-   * MySQL's error, from when the applier stops until it gets past the transaction that failed. Agents up to
-   * 0.5.0 report it only in `phase`.
-   */
+  /** MySQL's error, from when the applier stops until it gets past the transaction that failed. */
   applierError: (0, import_valibot2.optional)(stringSchema),
-  /** The member has lost transactions that it acknowledged (protocol.md, Abstaining). Since 0.6.0. */
+  /** On a Raft follower: the receiver or the applier has failed, and is being retried. */
+  isReplicationFailing: trueOrAbsentSchema,
+  /** The member has lost transactions that it acknowledged (protocol.md, Abstaining). */
   abstains: trueOrAbsentSchema,
-  /** The last terms that the member won, received in and has the barrier of, which abstainers vote by. Since 0.6.0. */
+  /** The last terms that the member won, received in and has the barrier of, which abstainers vote by. */
   lastTerms: (0, import_valibot2.optional)(objectSchema({ won: numberSchema, received: numberSchema, barrier: numberSchema })),
-  /** For how long this agent has paused clients in stalls that it rode out as the primary. Since 0.6.0. */
+  /** For how long this agent has paused clients in stalls that it rode out as the primary. */
   suspendedMs: (0, import_valibot2.optional)(numberSchema),
-  /** The agent supports POST /v1/rebuild (rebuild.ts). Group members and agents up to 0.5.0 do not. */
+  /** The agent supports POST /v1/rebuild (rebuild.ts). Group members do not. */
   rebuildsInPlace: trueOrAbsentSchema,
   /** The number of voters, how many of them an election needs, and how many are reachable. */
   quorum: (0, import_valibot2.optional)(objectSchema({ voters: numberSchema, needed: numberSchema, alive: numberSchema })),
@@ -1409,17 +1554,18 @@ var MEMBER_STATUS_SCHEMA = objectSchema({
       totalBytes: numberSchema,
       ownBytes: (0, import_valibot2.optional)(numberSchema),
       formerBytes: (0, import_valibot2.optional)(numberSchema),
-      /** The part of `ownBytes` that is binary and relay logs. Agents up to 0.3.0 omit this. */
+      /** The part of `ownBytes` that is binary and relay logs. */
       logBytes: (0, import_valibot2.optional)(numberSchema)
     })
   ),
-  /** Set while mysqld runs. Older agents omit this. */
+  /** Who needs the oldest binary log, while the logs are filling the volume. */
+  binlogsKeptFor: (0, import_valibot2.optional)(stringSchema),
+  /** Set while mysqld runs. */
   diskProbe: (0, import_valibot2.optional)(DISK_PROBE_SCHEMA),
-  /** On a writable primary. Older agents omit this. */
+  /** On a writable primary. */
   writeProbe: (0, import_valibot2.optional)(WRITE_PROBE_SCHEMA),
-  /** Agents up to 0.5.0 omit this, so their clones keep the lowest limit. */
   load: (0, import_valibot2.optional)(MEMBER_LOAD_SCHEMA),
-  /** The last unexpected exit of mysqld, with its last errors. Older releases omit this. */
+  /** The last unexpected exit of mysqld, with its last errors. */
   lastEnd: (0, import_valibot2.optional)(
     objectSchema({
       at: stringSchema,
@@ -1427,7 +1573,7 @@ var MEMBER_STATUS_SCHEMA = objectSchema({
       how: stringSchema,
       errors: listSchema(stringSchema),
       reason: (0, import_valibot2.optional)(openEnumSchema()),
-      /** Meaningful only if the exit was an OOM kill. Agents up to 0.4.0 omit this. */
+      /** Meaningful only if the exit was an OOM kill. */
       suspect: (0, import_valibot2.optional)(MEMORY_SUSPECT_SCHEMA)
     })
   ),
@@ -1436,17 +1582,17 @@ var MEMBER_STATUS_SCHEMA = objectSchema({
     objectSchema({
       term: numberSchema,
       at: stringSchema,
-      /** Absent if the member closed as planned, with `topology: group`, and in agents up to 0.4.0. */
+      /** Absent if the member closed as planned, and with `topology: group`. */
       cause: (0, import_valibot2.optional)(openEnumSchema())
     })
   ),
   pid: (0, import_valibot2.optional)(objectSchema({ mysqld: (0, import_valibot2.optional)(numberSchema), agent: numberSchema })),
   rssBytes: (0, import_valibot2.optional)(objectSchema({ agent: numberSchema, supervisor: (0, import_valibot2.optional)(numberSchema) })),
-  /** mysqld's private memory. Older agents omit this. */
+  /** mysqld's private memory. */
   mysqldBytes: (0, import_valibot2.optional)(numberSchema),
-  /**
-   * The size of the dirty pages in the buffer pool, which a shutdown has to flush. Older agents omit this.
-   */
+  /** The size of the buffer pool after InnoDB has rounded it. */
+  bufferPoolBytes: (0, import_valibot2.optional)(numberSchema),
+  /** The size of the dirty pages in the buffer pool, which a shutdown has to flush. */
   dirtyBytes: (0, import_valibot2.optional)(numberSchema),
   /** The configured replication delay of a delayed read replica. */
   delayMs: (0, import_valibot2.optional)(numberSchema),
@@ -1457,26 +1603,26 @@ var MEMBER_STATUS_SCHEMA = objectSchema({
    * provisioned. Absent if there are none.
    */
   reservedNames: (0, import_valibot2.optional)(listSchema(stringSchema)),
+  /** On the primary of a cluster that restricts binary log clients. */
+  binlogAccounts: (0, import_valibot2.optional)(BINLOG_ACCOUNTS_SCHEMA),
+  /** The users that have retained direct access to the binary log, and have long not used it on this member. */
+  unusedBinlogUsers: (0, import_valibot2.optional)(listSchema(stringSchema)),
   /** On the primary: the accounts from the Secrets have not been created or checked yet. */
   accountsDue: trueOrAbsentSchema,
   /**
    * On the primary: remote root access is requested, but an unmanaged account already has that name and host.
    */
   isRootTaken: trueOrAbsentSchema,
-  /**
-   * On the primary: whether client writes are rejected, as the intent specified at its promotion. Agents that
-   * do not support the setting omit this.
-   */
+  /** On the primary: whether client writes are rejected, as the intent specified at its promotion. */
   refusesWrites: (0, import_valibot2.optional)(booleanSchema),
-  /** On the primary of a cluster that is paired with another (site.ts). Older agents omit this. */
+  /** On the primary of a cluster that is paired with another (site.ts). */
   site: (0, import_valibot2.optional)(SITE_STATUS_SCHEMA),
+  /** On the primary: the replica clusters in other Kubernetes clusters that are connected. */
+  replicaClusters: (0, import_valibot2.optional)(listSchema(REPLICA_CLUSTER_ANNOUNCEMENT_SCHEMA)),
   /** Set on an encrypted member. */
   keyring: (0, import_valibot2.optional)(KEYRING_STATUS),
-  /** The agent can read scrypt account digests (earlierReleases.ts). */
+  /** Only release 0.6.0 reads these two. */
   readsScrypt: trueOrAbsentSchema,
-  /**
-   * The agent supports manual fencing: it keeps mysqld stopped while the intent says so. Older agents do not.
-   */
   fences: trueOrAbsentSchema,
   /** mysqld is stopped because the member was fenced manually. */
   fenced: (0, import_valibot2.optional)(objectSchema({ by: stringSchema, since: stringSchema })),
@@ -1488,7 +1634,6 @@ var MEMBER_STATUS_SCHEMA = objectSchema({
 
 // api/wire/publish.ts
 var MAX_ENDPOINTS = 100;
-var MAX_FORMER_IDS = 100;
 var PUBLISHED_ENDPOINT = objectSchema({
   instance: nameSchema,
   pod: nameSchema,
@@ -1506,15 +1651,32 @@ var PUBLISH_REQUEST_SCHEMA = objectSchema({
   term: positiveIntegerSchema,
   leader: nameSchema,
   endpoints: boundedListSchema(PUBLISHED_ENDPOINT, MAX_ENDPOINTS),
-  /** Endpoints that keep their connections but receive no new ones. Agents of earlier releases omit them. */
+  /** Endpoints that keep their connections but receive no new ones. */
   draining: (0, import_valibot2.optional)(boundedListSchema(PUBLISHED_ENDPOINT, MAX_ENDPOINTS)),
   /** Terms are comparable only within one cluster ID, and a quorum recovery assigns a new ID. */
   clusterId: (0, import_valibot2.optional)(stringSchema),
   /** The cluster's earlier IDs. A slice written under one of them is obsolete. */
-  formerClusterIds: (0, import_valibot2.optional)(boundedListSchema(stringSchema, MAX_FORMER_IDS))
+  formerClusterIds: (0, import_valibot2.optional)(listSchema(stringSchema))
 });
 var PRIMARY_ADDRESSES_SCHEMA = objectSchema({
   addresses: boundedListSchema(nameSchema, 2 * MAX_ENDPOINTS)
+});
+var SERVICE_PROBE_REQUEST_SCHEMA = objectSchema({ service: nameSchema });
+var SERVICE_PROBE_RESPONSE_SCHEMA = objectSchema({ wasDropped: booleanSchema });
+
+// api/wire/readServices.ts
+var READ_SERVICES_REQUEST_SCHEMA = objectSchema({
+  instance: nameSchema,
+  /** The age of the replica's data. Absent unless the replica is stale. */
+  staleMs: (0, import_valibot2.optional)(countSchema),
+  /** The replica has not caught up yet, so it may lack whole tables. It is not even a last resort. */
+  isCatchingUp: trueOrAbsentSchema
+});
+var READ_SERVICES_RESPONSE_SCHEMA = objectSchema({
+  /** The primary's executed GTIDs, if it has observed them. */
+  executed: (0, import_valibot2.optional)(gtidSetSchema),
+  /** The addresses behind `replicas` and behind each pool's Service. */
+  services: (0, import_valibot2.optional)(mapSchema(listSchema(nameSchema)))
 });
 
 // api/wire/rebuild.ts
@@ -1583,9 +1745,9 @@ var QUORUM_RECOVERY_PLAN_SCHEMA = objectSchema({
   missing: listSchema(stringSchema),
   /** Names what may be lost, in one sentence. */
   mayBeLost: stringSchema,
-  /** The recovery discards nothing, so it needs no consent. Agents up to 0.5.0 omit this. */
+  /** The recovery discards nothing, so it needs no consent. */
   lossless: trueOrAbsentSchema,
-  /** The survivor has corrupt data, so the plan of an intact member is preferred. Since 0.6.0. */
+  /** The survivor has corrupt data, so the plan of an intact member is preferred. */
   corrupt: trueOrAbsentSchema
 });
 var QUORUM_RECOVERY_RESULT_SCHEMA = objectSchema({ clusterId: stringSchema });
@@ -1600,6 +1762,8 @@ var RESTORE_SWAP = objectSchema({
   take: inactiveData,
   /** The data comes from this cluster's replication source, and keeps the source's accounts. */
   follows: (0, import_valibot2.optional)(booleanSchema),
+  /** The restored data never served a client, so the accounts of the previous data are still current. */
+  isRollback: trueOrAbsentSchema,
   clusterId: patternSchema(/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/, "a UUID")
 });
 var RESTORE_DISCARD = objectSchema({ step: (0, import_valibot2.literal)("discard"), what: inactiveData });
@@ -1611,13 +1775,14 @@ var IN_PLACE_RESTORE_REQUEST_SCHEMA = (0, import_valibot2.variant)(
 var IN_PLACE_RESTORE_RESPONSE_SCHEMA = objectSchema({
   /** False while the agent is restarting for the swap. Its status then reports the new cluster ID. */
   done: booleanSchema,
-  /** After a swap, the current accounts are applied to the new data. Controllers up to 0.5.0 expect this. */
+  /** A revert could not read the current accounts, so those that were created in SQL return locked. */
+  locksAccounts: trueOrAbsentSchema,
+  /** Agents of 0.6.0 send this. It has no effect. */
   keepsAccounts: trueOrAbsentSchema
 });
 
 // api/wire/route.ts
 var MAX_MEMBERS = 100;
-var MAX_FORMER_IDS2 = 100;
 var BACKEND_ADDRESS = objectSchema({ instance: nameSchema, ip: nameSchema });
 var AGENT_ROUTE_SCHEMA = objectSchema({
   /** Changes whenever another field does. */
@@ -1626,7 +1791,7 @@ var AGENT_ROUTE_SCHEMA = objectSchema({
   /** "" until the member belongs to a cluster. */
   clusterId: stringSchema,
   /** The cluster's earlier IDs. Routes reported under them are obsolete. */
-  formerClusterIds: boundedListSchema(stringSchema, MAX_FORMER_IDS2),
+  formerClusterIds: listSchema(stringSchema),
   /** 0 until the first election. */
   term: countSchema,
   /** Whether the member accepts writes, which it will do for the duration of its lease. */
@@ -1636,14 +1801,14 @@ var AGENT_ROUTE_SCHEMA = objectSchema({
   ip: stringSchema,
   /** The endpoints of `<c>-replicas`. Only the leader reports them, once it has selected them. */
   readers: (0, import_valibot2.optional)(boundedListSchema(BACKEND_ADDRESS, MAX_MEMBERS)),
-  /** Members that respond but no longer serve reads, whose running statements may finish. Since 0.4.0. */
+  /** Members that respond but no longer serve reads, whose running statements may finish. */
   draining: (0, import_valibot2.optional)(boundedListSchema(BACKEND_ADDRESS, MAX_MEMBERS)),
   /**
    * The leader is about to switch over. It waits for a limited time while a proxy that can pause its clients
-   * polls with `&preparing=1`. Since 0.4.0.
+   * polls with `&preparing=1`.
    */
   plansSwitchover: (0, import_valibot2.optional)(booleanSchema),
-  /** The number of connections that one pooling proxy may use on this member. Since 0.4.0. */
+  /** The number of connections that one pooling proxy may use on this member. */
   poolSize: (0, import_valibot2.optional)(countSchema),
   /** The known addresses of the other agents. */
   others: listSchema(nameSchema)
@@ -1728,7 +1893,7 @@ var UPGRADE_FINDING = objectSchema({
 var UPGRADE_CHECK_RESPONSE_SCHEMA = objectSchema({
   /** One message for each removed feature, with the affected objects and the remedy. */
   gone: listSchema(stringSchema),
-  /** The same with details. Absent from agents before 0.4.0, whose check is incomplete. */
+  /** The same with details. */
   findings: (0, import_valibot2.optional)(listSchema(UPGRADE_FINDING))
 });
 var SCHEMA_CHECK_RESULT_SCHEMA = objectSchema({
@@ -1793,6 +1958,31 @@ var CHECKSUM_RESPONSE_SCHEMA = objectSchema({
   /** The checksum of the chunk's rows. */
   sum: (0, import_valibot2.optional)(stringSchema)
 });
+var MAX_TABLES_PER_REQUEST = 100;
+var TABLE_CHECKSUMS_REQUEST_SCHEMA = objectSchema({
+  tables: boundedListSchema(
+    objectSchema({ database: nameSchema, table: nameSchema }),
+    MAX_TABLES_PER_REQUEST
+  ),
+  gtids: gtidSetSchema,
+  waitMs: countSchema
+});
+var TABLE_CHECKSUMS_RESPONSE_SCHEMA = objectSchema({
+  /** In the order of the request. Empty if the member did not execute `gtids` in time. */
+  tables: listSchema(CHECKSUM_RESPONSE_SCHEMA)
+});
+
+// api/wire/withdrawals.ts
+var WITHDRAWAL_SCHEMA = objectSchema({
+  user: stringSchema,
+  host: stringSchema,
+  serial: countSchema
+});
+var WITHDRAWALS_RESPONSE_SCHEMA = objectSchema({
+  /** False if the member is not an open primary, in which case the list may be incomplete. */
+  isPrimary: booleanSchema,
+  withdrawals: listSchema(WITHDRAWAL_SCHEMA)
+});
 
 // api/wire/raft.ts
 var import_valibot10 = require("valibot");
@@ -1830,11 +2020,11 @@ var HEALTH = objectSchema({
     (0, import_valibot10.transform)((ms) => ms ?? Infinity)
   ),
   address: stringSchema,
-  /** The pod's node. Agents of earlier releases omit it. */
+  /** The pod's node. */
   node: (0, import_valibot2.optional)(stringSchema),
   /** Absent for pods that were created before 0.6.0. */
   podUid: (0, import_valibot2.optional)(stringSchema),
-  /** The applier cannot get past a transaction, so the member could not open as the primary. Since 0.6.0. */
+  /** The applier cannot get past a transaction, so the member could not open as the primary. */
   isApplierStopped: (0, import_valibot2.optional)(booleanSchema)
 });
 var SWITCHOVER_PREPARATION = objectSchema({
@@ -1871,7 +2061,12 @@ var RAFT_MESSAGE_SCHEMAS = {
   }),
   /** The first configuration. Only a member without a configuration accepts it. */
   bootstrap: objectSchema({ type: (0, import_valibot2.literal)("bootstrap"), ...ENVELOPE, config: CONFIGURATION }),
-  preVote: objectSchema({ type: (0, import_valibot2.literal)("preVote"), ...CANDIDACY }),
+  preVote: objectSchema({
+    type: (0, import_valibot2.literal)("preVote"),
+    ...CANDIDACY,
+    /** The candidate's configuration, for a receiver that has missed its own addition or the candidate's. */
+    config: (0, import_valibot2.optional)(CONFIGURATION)
+  }),
   vote: objectSchema({ type: (0, import_valibot2.literal)("vote"), ...CANDIDACY }),
   preVoteReply: objectSchema({
     type: (0, import_valibot2.literal)("preVoteReply"),
@@ -1912,7 +2107,7 @@ var RAFT_MESSAGE_SCHEMAS = {
      * does not know whether it has received it checks and replies immediately.
      */
     marker: (0, import_valibot2.optional)(gtidSetSchema),
-    /** This includes `harmless`, which agents before 0.6.0 must not take for errant. */
+    /** This includes `harmless`. */
     electedSet: gtidSetSchema,
     /** The GTIDs that are known to have changed no data (agent/raft/core/harmless.ts). */
     harmless: (0, import_valibot2.optional)(gtidSetSchema),
@@ -1994,12 +2189,11 @@ var RAFT_MESSAGE_SCHEMAS = {
     isCorrupt: (0, import_valibot2.optional)(booleanSchema)
   }),
   /**
-   * Asks a silent leader whether it still leads. It is sent only to leaders that report `canSuspend`, because
-   * agents before 0.5.0 reject it. Only a member that does not lead replies.
+   * Asks a silent leader whether it still leads. Only a member that does not lead replies.
    */
   leaderQuery: objectSchema({ type: (0, import_valibot2.literal)("leaderQuery"), ...ENVELOPE, term: countSchema }),
   notLeader: objectSchema({ type: (0, import_valibot2.literal)("notLeader"), ...ENVELOPE }),
-  /** Renews only the lease, while a member waits for its disk. Agents before 0.4.0 reject both messages. */
+  /** Renews only the lease, while a member waits for its disk. */
   keepAlive: objectSchema({ type: (0, import_valibot2.literal)("keepAlive"), ...ENVELOPE, term: countSchema, round: countSchema }),
   keepAliveReply: objectSchema({
     type: (0, import_valibot2.literal)("keepAliveReply"),
@@ -2046,12 +2240,16 @@ var RAFT_MESSAGE_SCHEMAS = {
   ACCOUNTS_INSPECTION_SCHEMA,
   ACCOUNTS_REPORT_SCHEMA,
   ACCOUNT_FINGERPRINT_SCHEMA,
+  ACCOUNT_SESSION_LIMITS_SCHEMA,
   AGENT_ROUTE_SCHEMA,
   AGENT_UPDATE_RESPONSE_SCHEMA,
   ARCHIVE_STATE_SCHEMA,
+  BINLOG_ACCESS,
+  BINLOG_ACCOUNTS_SCHEMA,
   CHECKSUM_REQUEST_SCHEMA,
   CHECKSUM_RESPONSE_SCHEMA,
   CLUSTER_INTENT_SCHEMA,
+  CLUSTER_SESSION_LIMITS_SCHEMA,
   COPY_CORRUPTION_SCHEMA,
   CORRUPTION_RECORD_SCHEMA,
   CORRUPTION_SCHEMA,
@@ -2062,6 +2260,7 @@ var RAFT_MESSAGE_SCHEMAS = {
   DRAIN_RESPONSE_SCHEMA,
   EXTERNAL_ROWS_SCHEMA,
   EXTERNAL_SERVER_STATE_SCHEMA,
+  FORWARDED_DRAIN_REQUEST_SCHEMA,
   GROUP_MEMBER_REPORT_SCHEMA,
   INTENT_RESPONSE_SCHEMA,
   IN_PLACE_REBUILD_REQUEST_SCHEMA,
@@ -2084,10 +2283,15 @@ var RAFT_MESSAGE_SCHEMAS = {
   QUORUM_RECOVERY_REQUEST_SCHEMA,
   QUORUM_RECOVERY_RESULT_SCHEMA,
   RAFT_MESSAGE_SCHEMAS,
+  READ_SERVICES_REQUEST_SCHEMA,
+  READ_SERVICES_RESPONSE_SCHEMA,
   RECORD_ANNOTATION_SCHEMA,
   REMOTE_PRIMARY_STATE_SCHEMA,
+  REPLICA_CLUSTER_ANNOUNCEMENT_SCHEMA,
   ROOT_BLOCKER_SCHEMA,
   SCHEMA_CHECK_RESULT_SCHEMA,
+  SERVICE_PROBE_REQUEST_SCHEMA,
+  SERVICE_PROBE_RESPONSE_SCHEMA,
   SESSION_LIST_SCHEMA,
   SITE_STATUS_SCHEMA,
   SOURCE_CLUSTER_INTENT_SCHEMA,
@@ -2096,12 +2300,16 @@ var RAFT_MESSAGE_SCHEMAS = {
   SUSPECT_PAGE_SCHEMA,
   SWITCHOVER_REQUEST_SCHEMA,
   SWITCHOVER_RESPONSE_SCHEMA,
+  TABLE_CHECKSUMS_REQUEST_SCHEMA,
+  TABLE_CHECKSUMS_RESPONSE_SCHEMA,
   TOP_STATEMENTS_SCHEMA,
   TRANSACTION_SKIP_REQUEST_SCHEMA,
   UPGRADE_CHECK_RESPONSE_SCHEMA,
   USER_DECLARATION,
   VERIFICATION_REPORT_SCHEMA,
   VERIFICATION_REQUEST_SCHEMA,
+  WITHDRAWALS_RESPONSE_SCHEMA,
+  WITHDRAWAL_SCHEMA,
   WRITER_ROLE_REQUEST_SCHEMA,
   WRITER_ROLE_RESPONSE_SCHEMA,
   WRITE_PROBE_SCHEMA,
