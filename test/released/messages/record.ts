@@ -8,9 +8,9 @@ import { join } from "node:path";
 import { build } from "esbuild";
 import { extractRelease } from "../../kit/extractRelease";
 
-/** The seeds must produce every type of message, including the rare keep-alive messages. */
 const FIRST_SEED = 500_300;
-const SEEDS = 150;
+/** The simulation continues until it has sent every type of message, including the rare keep-alive messages. */
+const SEEDS = { min: 150, max: 3_000 };
 const AT = "2026-12-21T14:02:07Z";
 const CLUSTER = "11111111-1111-1111-1111-111111111111";
 
@@ -127,7 +127,11 @@ function recordSimulation(load: Load) {
   const { runFaultSchedule } = load<{ runFaultSchedule: (seed: number) => { failure?: unknown } }>(
     "test/sim/schedule",
   );
-  for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed += 1) {
+  const types = Object.keys(load<{ RAFT_MESSAGE_SCHEMAS: object }>("api/wire/raft").RAFT_MESSAGE_SCHEMAS);
+  for (let count = 0; count < SEEDS.min || raft.size < types.length; count += 1) {
+    if (count === SEEDS.max)
+      throw new Error(`no seed sent ${types.filter((type) => !raft.has(type)).join()}`);
+    const seed = FIRST_SEED + count;
     // The simulation reports an exception in the functions above as a failed schedule.
     const { failure } = runFaultSchedule(seed);
     if (failure !== undefined) throw new Error(`seed ${seed} failed: ${JSON.stringify(failure)}`);
