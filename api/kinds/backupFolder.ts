@@ -40,3 +40,6 @@ export const getPathFolder = (path: string): string => path.split("/")[0] ?? "";
 
 /** Returns the restore path that selects exactly this folder. A bare cluster ID also stands for its copies. */
 export const formatHistoryPath = (folder: string): string => `${folder}/base`;
+
+/** Whether a restore path names a folder, and so leaves the choice of the backup to Porpoise. */
+export const isHistoryPath = (path: string): boolean => /^[^/]+(\/base)?\/?$/.test(path);

@@ -3,7 +3,7 @@
  * controller share this decision. Pure.
  */
 import { acceptsDifference, type AcceptedDifference } from "../kinds/dataDifferences";
-import { getPathFolder } from "../kinds/backupFolder";
+import { getPathFolder, isHistoryPath } from "../kinds/backupFolder";
 import { createAdvice, rejectField, type FieldPath, type ValidationProblem } from "../kinds/problem";
 import type { BootstrapRestoreSpec } from "./bootstrapSource";
 import {
@@ -32,6 +32,13 @@ interface RestoreRequest {
   /** The cluster that receives the data. */
   readonly target: { readonly name: string; readonly namespace: string };
 }
+
+/**
+ * Whether a request that leaves the choice of the backup to Porpoise stands for the data that the cluster has now.
+ * A time or a GTID names the data that it returns, in any history.
+ */
+export const meansCurrentData = (to: BootstrapRestoreSpec["to"]): boolean =>
+  to === undefined || to.latest === true;
 
 export function validateRestoreSource(
   request: RestoreRequest,
@@ -82,7 +89,7 @@ function isValidTimestamp(time: string): boolean {
 
 const omitZeroSeconds = (time: string): string => time.replace(/:00(\.0+)?(?=Z|[+-]\d\d:\d\d$)/, "");
 
-/** `latest` stands for the data that the cluster has now. Any other target names the data that it returns. */
+/** A named backup without `latest` is a choice of its data, so it only gets advice. */
 function reviewFormerHistory(
   { at, spec, acceptDifferences = [] }: RestoreRequest,
   facts: RestoreSourceFacts,
@@ -90,10 +97,11 @@ function reviewFormerHistory(
   const former = describeFormerSource(spec, facts);
   if (former === undefined) return [];
   const isAccepted = acceptsDifference(acceptDifferences, "missingCommits");
-  if (spec.to?.latest !== true || isAccepted)
+  const isBackupNamed = spec.path === undefined || !isHistoryPath(spec.path);
+  if (isAccepted || !meansCurrentData(spec.to) || (isBackupNamed && spec.to === undefined))
     return [createAdvice([...at, facts.backup ? "backup" : "path"], `${former}.`)];
   return [
-    rejectField([...at, "to", "latest"], former, {
+    rejectField(spec.to ? [...at, "to", "latest"] : [...at, "path"], former, {
       remedy:
         "Choose a later backup, or accept this with spec.acceptDifferences: [missingCommits] (--accept-differences=missingCommits).",
     }),

@@ -146,6 +146,16 @@ describe("a backup and its target", () => {
     expect(await judge("new")).toBeUndefined();
   });
 
+  test("without a target, a former history is restored only if the path names one of its backups", async () => {
+    const judge = (path: string, fields = {}) =>
+      judgeInPlace({ backup: undefined, store: "main", path, ...fields }, buildCluster());
+    for (const path of ["old", "old/base"])
+      expect(await judge(path)).toContain(`spec.path: ${path} belongs to a history that shop has abandoned`);
+    expect(await judge("old", { acceptDifferences: ["missingCommits"] })).toBeUndefined();
+    expect(await judge("old/base/x")).toBeUndefined();
+    expect(await judge("new")).toBeUndefined();
+  });
+
   test("a backup that cannot be read is admitted, and the controller neither refuses nor starts it", async () => {
     const cluster = buildCluster();
     const reader = {

@@ -4,7 +4,12 @@ import { join } from "node:path";
 import { load } from "js-yaml";
 import { describe, expect, test } from "vitest";
 import { computeCommitLatencies, appendToMetricsHistory, computeCommitRates } from "./rates";
-import { buildRecoveryWindow, findNearestRestorableTime, stepToRestorableTime } from "./recoveryWindow";
+import {
+  buildRecoveryWindow,
+  findNearestRestorableTime,
+  selectRestoreDefaults,
+  stepToRestorableTime,
+} from "./recoveryWindow";
 import { collapseSuccessfulBackups, buildTimeline } from "./timeline";
 import type { ClusterDetailsResponse, LiveClusterMetrics } from "./wire";
 
@@ -152,6 +157,21 @@ describe("recovery window", () => {
     ]);
     const timeMs = Date.parse("2026-11-21T08:00:00Z");
     expect(findNearestRestorableTime(range, timeMs)).toBe(timeMs);
+  });
+
+  test("preselects only a time and a backup of the data that the cluster has now", () => {
+    const { status = {} } = healthy.cluster;
+    const to = status.backup?.restorableTo ?? "";
+    expect(selectRestoreDefaults(healthy)).toMatchObject({
+      timeMs: Date.parse(to),
+      backup: { name: "nightly-20261121" },
+    });
+    const [backup] = "all" in healthy.backups ? healthy.backups.all : [];
+    const formerWindows = [{ folder: "rejected", to, endTime: to }];
+    const reverted = { ...status, clusterId: "reverted", backup: { ...status.backup, formerWindows } };
+    const all = [{ ...backup, status: { ...backup.status, path: "rejected/base/x" } }];
+    const cluster = { ...healthy.cluster, status: reverted };
+    expect(selectRestoreDefaults({ ...healthy, cluster, backups: { ...healthy.backups, all } })).toEqual({});
   });
 
   test.each([

@@ -1,7 +1,7 @@
 /** Models the recovery window bar, which shows the points in time that can be restored. */
 import { getPathFolder } from "../../../api/kinds/backupFolder";
 import { describeBackupSize } from "../../../api/kinds/mysqlbackup";
-import { listCompleteBackups } from "../../../api/plan/recoverableBackups";
+import { listCompleteBackups, listCurrentBackups } from "../../../api/plan/recoverableBackups";
 import type { ClusterDetailsResponse } from "./wire";
 
 export interface BackupMarker {
@@ -25,6 +25,24 @@ export interface RecoveryWindow {
   readonly pitrRanges: readonly TimeRange[];
   /** Oldest first. */
   readonly backups: readonly BackupMarker[];
+}
+
+/** What a restore preselects. Both belong to the data that the cluster has now, and are absent if it has none. */
+export interface RestoreDefaults {
+  readonly timeMs?: number;
+  readonly backup?: Pick<BackupMarker, "name" | "atMs">;
+}
+
+export function selectRestoreDefaults({ cluster, backups, nowMs }: ClusterDetailsResponse): RestoreDefaults {
+  const { restorableFrom = "", restorableTo = "", formerWindows = [] } = cluster.status?.backup ?? {};
+  // The status keeps the window of the previous history until the next archiver reports.
+  const isOwn = formerWindows.at(-1)?.to !== restorableTo;
+  const toMs = Date.parse(restorableTo);
+  const [newest] = listCurrentBackups("all" in backups ? backups.all : [], cluster, new Date(nowMs));
+  return {
+    timeMs: isOwn && Date.parse(restorableFrom) < toMs ? toMs : undefined,
+    backup: newest && { name: newest.metadata.name, atMs: Date.parse(newest.status?.endTime ?? "") || nowMs },
+  };
 }
 
 /** Returns undefined if there is nothing to restore, or nothing that the user is permitted to see. */

@@ -5,6 +5,7 @@ import { formatShortDuration, formatUtcTimestamp } from "../../plugin/framework/
 import {
   buildRecoveryWindow,
   findNearestRestorableTime,
+  selectRestoreDefaults,
   stepToRestorableTime,
   type RecoveryWindow,
 } from "../model/recoveryWindow";
@@ -46,7 +47,9 @@ function Bar({
 }): JSX.Element {
   const { startMs, endMs, pitrRanges, backups } = range;
   const [requestedMs, setRequestedMs] = useState<number>();
-  const pickedMs = findNearestRestorableTime(range, requestedMs ?? pitrRanges.at(-1)?.toMs ?? endMs);
+  const defaults = selectRestoreDefaults(facts);
+  const chosenMs = requestedMs ?? defaults.timeMs ?? defaults.backup?.atMs;
+  const pickedMs = findNearestRestorableTime(range, chosenMs ?? endMs);
   const at = (ms: number): number => Math.min(1, Math.max(0, (ms - startMs) / (endMs - startMs)));
   // The browser rounds the handle to a step, which in a short window would move it off the selected time.
   const stepMs = endMs - startMs < 3_600_000 ? 1_000 : 60_000;
@@ -102,9 +105,13 @@ function Bar({
           <strong>{label}</strong>
           <span>{formatShortDuration(facts.nowMs - pickedMs)} ago</span>
         </p>
-        <a class="button" href={link}>
-          Restore to this time
-        </a>
+        {chosenMs === undefined ? (
+          <p>The current data has no backup yet. Move the handle to restore earlier data.</p>
+        ) : (
+          <a class="button" href={link}>
+            Restore to this time
+          </a>
+        )}
       </div>
     </div>
   );

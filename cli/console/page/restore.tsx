@@ -9,7 +9,7 @@ import {
 } from "../../../api/plan/recoverableBackups";
 import { formatUtcTimestamp } from "../../plugin/framework/times";
 import { getVisibleItems } from "../../plugin/status/accessors";
-import { buildRecoveryWindow, type RecoveryWindow } from "../model/recoveryWindow";
+import { buildRecoveryWindow, selectRestoreDefaults, type RecoveryWindow } from "../model/recoveryWindow";
 import { describeBackupContents } from "../model/timeline";
 import type { ClusterDetailsResponse } from "../model/wire";
 import type { ConsoleActionRequest } from "../model/actions";
@@ -20,17 +20,17 @@ import { buildClusterPageLink } from "./routes";
 import { type ClusterFormProps, ActionFormPage, createActionRequestBuilder } from "./actionForm";
 
 export function RestoreForm({ facts, route }: ClusterFormProps): JSX.Element {
-  const { cluster, nowMs } = facts;
-  const range = buildRecoveryWindow(facts);
-  const pitrRanges = range?.pitrRanges ?? [];
+  const { cluster } = facts;
+  const pitrRanges = buildRecoveryWindow(facts)?.pitrRanges ?? [];
+  const defaults = selectRestoreDefaults(facts);
   const [at, backup] = [route.query.get("at"), route.query.get("backup")];
-  const targetMs = at === null ? (pitrRanges.at(-1)?.toMs ?? nowMs) : Date.parse(at);
+  const targetMs = at === null ? (defaults.timeMs ?? NaN) : Date.parse(at);
   const initialValues: FormValues = {
     where: "new",
     into: `${cluster.metadata.name}-restored`,
-    from: backup === null && pitrRanges.length > 0 ? "moment" : "backup",
+    from: backup === null && (at !== null || defaults.timeMs !== undefined) ? "moment" : "backup",
     moment: Number.isNaN(targetMs) ? "" : formatUtcTimestamp(targetMs),
-    backup: backup ?? range?.backups.at(-1)?.name ?? "",
+    backup: backup ?? defaults.backup?.name ?? "",
   };
   const buildRequest = (fields: FormValues): ConsoleActionRequest => {
     const { from, moment: time = "", backup: chosen = "", ...others } = fields;

@@ -3,15 +3,20 @@ import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import type { MySQLRestoreSpec } from "../../../api/kinds/mysqlrestore";
 import { containsGtidSet, hasGtid, parseGtidSet } from "../../../api/mysql/gtid";
-import { isOfFormerHistory, listCompleteBackups } from "../../../api/plan/recoverableBackups";
+import {
+  getBackupDataTime,
+  listCompleteBackups,
+  listCurrentBackups,
+} from "../../../api/plan/recoverableBackups";
+import { meansCurrentData } from "../../../api/plan/restoreRequest";
 import { CLI_EXIT_CODES, CliError } from "../framework/errors";
 
 /** The point up to which binary logs are replayed. If undefined, none are replayed. */
 export type PointInTimeTarget = MySQLRestoreSpec["to"];
 
 /**
- * Returns the newest successful backup that precedes the target. `latest` means the data that the cluster has
- * now, so only the other targets can reach a former history.
+ * Returns the newest successful backup that precedes the target. Only a time or a GTID reaches a former
+ * history, because the restore Job finds such a target in the archive or fails.
  * @throws CliError if there is none
  */
 export function selectBaseBackup(
@@ -28,17 +33,17 @@ export function selectBaseBackup(
     );
   const fitting =
     target === undefined ? successful : successful.filter((one) => canReachTarget(one, target, cluster));
-  const current = fitting.find((one) => !isOfFormerHistory(one, cluster));
+  const [current] = listCurrentBackups(fitting, cluster);
   if (current) return current;
-  const former =
-    findAncestorOfTarget(fitting, target, [...successful.map(getGtids), ...listMemberGtids(cluster)]) ??
-    fitting[0];
-  if (former && target?.latest !== true) return former;
-  if (former)
+  const [newest] = fitting;
+  if (newest && meansCurrentData(target))
     throw new CliError(
-      `the current data of cluster ${name} has no backup from which to replay the archive: ${former.metadata.name} belongs to a history that the cluster has abandoned. Take a backup, or restore that history with --backup=${former.metadata.name} --accept-differences=missingCommits, or to an earlier time`,
+      `the current data of cluster ${name} has no backup${target ? " from which to replay the archive" : ""}, because the cluster has abandoned the histories of its backups, as in a restore or a revert. Take a backup, or ${suggestFormerBackup(fitting, cluster, target)}`,
       CLI_EXIT_CODES.absent,
     );
+  const known = [...successful.map(getGtids), ...listMemberGtids(cluster)];
+  const former = findAncestorOfTarget(fitting, target, known) ?? newest;
+  if (former) return former;
   const first = successful.at(-1)?.status?.endTime;
   const from = cluster.status?.backup?.restorableFrom ?? first;
   throw new CliError(
@@ -51,6 +56,30 @@ const getGtids = ({ status }: MySQLBackup): string => status?.gtid ?? "";
 
 const listMemberGtids = ({ status }: MySQLCluster): string[] =>
   (status?.members ?? []).map(({ executed = "" }) => executed);
+
+/**
+ * GTIDs show which backup probably preceded the current data, but do not prove it: a rollback of the volumes reuses
+ * them, and a rejected restore may have committed nothing of its own. The user therefore chooses.
+ */
+function suggestFormerBackup(
+  newestFirst: readonly MySQLBackup[],
+  { status }: MySQLCluster,
+  target: PointInTimeTarget,
+): string {
+  const contains = (all: string, part: string): boolean =>
+    containsGtidSet(parseGtidSet(all), parseGtidSet(part));
+  const { executed = "" } = status?.members?.find(({ name }) => name === status.primary) ?? {};
+  const contained = newestFirst.filter((one) => getGtids(one) !== "" && contains(executed, getGtids(one)));
+  const closest = contained.find((one) =>
+    contained.every(
+      (other) => !contains(getGtids(other), getGtids(one)) || contains(getGtids(one), getGtids(other)),
+    ),
+  );
+  const consent = target ? " --accept-differences=missingCommits" : "";
+  return closest
+    ? `use --backup=${closest.metadata.name}${consent}, which has data from ${getBackupDataTime(closest) ?? "an unknown time"} and only GTIDs that the cluster still has`
+    : `choose one from "kubectl get mysqlbackups" and use --backup=NAME${consent}`;
+}
 
 /**
  * The backup of a reverted restore lacks the target transaction too, but its history never gets it. A backup leads

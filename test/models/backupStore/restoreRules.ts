@@ -208,6 +208,8 @@ async function checkRestoreByFolder(simulation: StoreSimulation): Promise<void> 
   const path = getHistoryPath(findCluster(production.kube)!);
   const restored = executePlan(simulation, await planRestore(store.open("production"), path));
   const command = "A restore from the folder without a target";
+  // A new timeline needs its own backup.
+  if (typeof restored === "string" && restored.includes("is not on the current timeline")) return;
   if (typeof restored === "string")
     simulation.recordViolation("3: a restorable target is not refused", `${command} failed: ${restored}`);
   else checkRows(simulation, command, restored, { history: newest.history, timeMs: newest.startMs });

@@ -43,6 +43,28 @@ test("a cluster ID selects the newest backup of a cluster that has no copy", asy
   expect(await find(ID)).toBe(original);
 });
 
+test("a cluster ID never selects a backup of a timeline that the cluster has abandoned", async () => {
+  const startedAt = "2026-11-21T12:00:00.000000Z";
+  const segment = { format: 1, number: 1, before: "", gtids: "", version: "9.7.4", bytes: 1 };
+  await put(`${ID}/log/0000000001.json`, {
+    ...segment,
+    data: "0000000001-00000000.binlog.zst",
+    sha256: "0".repeat(64),
+    firstCommit: startedAt,
+    lastCommit: startedAt,
+    timeline: { id: 2, startedAt },
+  });
+  await expect(find(ID)).rejects.toThrow(new RegExp(`not on the current timeline.*such as ${original}`));
+  expect(await find(original)).toBe(original);
+  const current = await backUp(ID, "retail", 22);
+  expect(await find(ID)).toBe(current);
+});
+
+test("with a damaged archive, the message names a backup that can be restored by its path", async () => {
+  await put(`${ID}/log/0000000001.json`);
+  await expect(find(ID)).rejects.toThrow(new RegExp(`which backup is current.*such as ${original}`));
+});
+
 test("a cluster ID with a copy is rejected, and the message lists each history's newest backup", async () => {
   await backUp(COPY, "drill", 22);
   const message =

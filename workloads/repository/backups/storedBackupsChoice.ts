@@ -8,9 +8,13 @@ import {
   getFolderClusterId,
 } from "../../../api/kinds/backupFolder";
 import type { RestoreJobConfig } from "../../../api/wire/backups";
+import { getErrorMessage } from "../../../utils/errorMessage";
+import { openBinlogArchive } from "../archive/storedArchive";
+import { isBackupOnTimeline, splitArchiveIntoTimelines } from "../archive/timelines";
+import { readBackupKeys, type BackupKeys } from "../catalog/backupKeys";
 import { getClusterBackupFolder } from "../catalog/layout";
 import { InvalidManifestError } from "../catalog/manifest";
-import type { BackupObjectStore } from "../../store/store";
+import { StoreError, type BackupObjectStore } from "../../store/store";
 import {
   findLatestPhysicalBackup,
   listBaseBackupPaths,
@@ -24,8 +28,9 @@ const MAX_LISTED_COPIES = 8;
 /** Returns the backup at the path, or the newest physical backup of the history that the path names. */
 export async function findBackupToRestore(
   store: BackupObjectStore,
-  { clusterId = "", path: given = "" }: Pick<RestoreJobConfig, "path" | "clusterId">,
+  config: Pick<RestoreJobConfig, "path" | "clusterId" | "key" | "encryption">,
 ): Promise<StoredPhysicalBackup> {
+  const { clusterId = "", path: given = "" } = config;
   const path = given || clusterId;
   if (path === "") throw new Error("a restore requires either a backup path or a cluster ID");
   const manifest = await readBackupManifest(store, path);
@@ -33,7 +38,31 @@ export async function findBackupToRestore(
   const folder = getClusterBackupFolder(path);
   if (path !== folder && path !== formatHistoryPath(folder))
     throw new Error(`there is no backup at ${path}: it has no manifest`);
-  return findLatestPhysicalBackup(store, await resolveHistoryFolder(store, path));
+  return findCurrentBackup(store, await resolveHistoryFolder(store, path), await readBackupKeys(config));
+}
+
+/**
+ * After a rollback of the volumes, the newest backup can have abandoned data. An older one is no safe substitute,
+ * because the archive is the outdated side until the archiver has noticed the rollback.
+ */
+async function findCurrentBackup(
+  store: BackupObjectStore,
+  folder: string,
+  keys: BackupKeys,
+): Promise<StoredPhysicalBackup> {
+  const newest = await findLatestPhysicalBackup(store, folder);
+  const remedy = `Set "path" to the backup that you want, such as ${newest.path}`;
+  try {
+    const [current] = await splitArchiveIntoTimelines(await openBinlogArchive(store, folder, keys));
+    if (await isBackupOnTimeline(current, newest.manifest)) return newest;
+  } catch (cause) {
+    if (cause instanceof StoreError) throw cause;
+    const problem = `the archive of cluster ${folder} does not show which backup is current`;
+    throw new Error(`${problem}: ${getErrorMessage(cause)}. ${remedy}`, { cause });
+  }
+  throw new Error(
+    `the newest backup of cluster ${folder} is not on the current timeline, so the cluster may have abandoned its data. ${remedy}, or take a new backup`,
+  );
 }
 
 /** Returns the folder that a path names or lies in. @throws Error if the path is the ID of a copied cluster */

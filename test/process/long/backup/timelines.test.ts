@@ -148,6 +148,7 @@ test("does not combine the archive with a backup of abandoned transactions that 
   const rows = await restore({ latest: true });
   expect(rows).toMatchObject({ early: 3, kept: 40 });
   expect(rows).not.toHaveProperty("unarchived");
+  expect(await restore(undefined)).toMatch(/is not on the current timeline/);
   expect(await restore({ latest: true }, abandonedBackup)).toMatch(/does not belong to timeline/);
 });
 
