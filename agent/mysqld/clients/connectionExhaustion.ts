@@ -2,6 +2,7 @@
 import { resolveSessionUser } from "../../../api/mysql/binlogAccount";
 import { quoteStringList } from "../../../api/mysql/quote";
 import { NON_CLIENT_USERNAMES } from "./processlist";
+import { IS_LIMIT_LIFTED_SQL } from "../connections/connectionLimitLift";
 import type { SqlRow } from "../connections/session";
 
 /**
@@ -12,9 +13,10 @@ export const buildConnectionExhaustionQuery = (
   agentUsers: readonly string[],
 ): string => `SELECT processlist_user who, COUNT(*) used
   FROM performance_schema.threads WHERE processlist_user NOT IN (${quoteStringList([...agentUsers, ...NON_CLIENT_USERNAMES])})
-    AND @@global.max_user_connections > 0 GROUP BY who HAVING used >= @@global.max_user_connections
+    AND @@global.max_user_connections > 0 AND NOT ${IS_LIMIT_LIFTED_SQL}
+  GROUP BY who HAVING used >= @@global.max_user_connections
   UNION ALL SELECT '' who, variable_value used FROM performance_schema.global_status
-  WHERE variable_name = 'Threads_connected' AND variable_value >= @@global.max_connections`;
+  WHERE variable_name = 'Threads_connected' AND (variable_value >= @@global.max_connections OR ${IS_LIMIT_LIFTED_SQL})`;
 
 /** Returns undefined if connections are still available. */
 export function describeConnectionExhaustion(rows: readonly SqlRow[]): string | undefined {

@@ -28,6 +28,9 @@ const LIFT_STATEMENTS = [
     "GLOBAL max_user_connections = IF(@@global.max_user_connections = 1, @each, @@global.max_user_connections)",
 ];
 
+/** An SQL condition that is true during a lift, when the server is full and the variables do not show its limits. */
+export const IS_LIMIT_LIFTED_SQL = `(@@global.max_connections = ${MAX_CONNECTIONS} AND @@global.max_user_connections = 1)`;
+
 /**
  * Also disconnects the clients that got in, such as those with their own MAX_USER_CONNECTIONS. Otherwise each lift
  * would take the server further beyond its limit. There is no timeout, because a KILL would leave the limits lifted.

@@ -78,9 +78,12 @@ socket=${POD_PATHS.mysqlSocket}
 ${mayUseRelay ? USE_RELAY_IF_FULL : ""}
 client "$@"`;
 
-/** The probe may get one of the last connections, which another client would take before the real login. */
+/**
+ * The probe may get one of the last connections, which another client would take before the real login. It may also
+ * get in while the agent has lifted the limit for somebody else, and max_user_connections is then 1.
+ */
 const FULL_SERVER_QUERY =
-  "SELECT 'full' FROM performance_schema.global_status WHERE variable_name = 'Threads_connected' AND variable_value + 4 > @@max_connections";
+  "SELECT 'full' FROM performance_schema.global_status WHERE variable_name = 'Threads_connected' AND (variable_value + 4 > @@max_connections OR @@global.max_user_connections = 1)";
 
 /**
  * The agent's socket also works when all connections are in use, but its sessions end when the agent restarts. Its

@@ -1,7 +1,8 @@
 /** Several accounts use up every connection and keep retrying. The agent, root and the replicas still connect. */
-import { afterAll, beforeAll, beforeEach, expect, onTestFailed, test } from "vitest";
+import { afterAll, beforeAll, beforeEach, expect, onTestFailed, onTestFinished, test } from "vitest";
 import { getConnectionSocket } from "../../../lib/mysqlProtocol/mysql2Client";
 import { liftConnectionLimit } from "../../../agent/mysqld/connections/connectionLimitLift";
+import { buildConnectionExhaustionQuery } from "../../../agent/mysqld/clients/connectionExhaustion";
 import { getAgentLogin } from "../../kit/process/podSetup";
 import { openConnection } from "../../kit/process/query";
 import { createFloodAccounts } from "../../kit/clients/connectionFlood";
@@ -12,7 +13,7 @@ import {
   runPluginSqlAsRoot,
 } from "../../kit/loopback/fullServer";
 import { findReplica, initialiseForWriters, startRelaxedCluster } from "../../kit/loopback/steps";
-import type { LoopbackCluster } from "../../kit/process/cluster";
+import type { LoopbackCluster, LoopbackInstance } from "../../kit/process/cluster";
 
 let cluster: LoopbackCluster;
 
@@ -26,13 +27,18 @@ beforeAll(async () => {
 beforeEach(() => onTestFailed(async () => console.log((await cluster.logTails(30)).join("\n"))));
 afterAll(() => cluster.close());
 
-const LIMITS = "SELECT CURRENT_USER(), @@max_connections, @@global.max_user_connections";
+const LIMITS = "SELECT @@max_connections, @@global.max_user_connections";
+
+/** Root's query can arrive before the end of the lift that admitted it. */
+const expectLimitsToReturn = (primary: LoopbackInstance): Promise<void> =>
+  expect.poll(() => runPluginSqlAsRoot(primary, LIMITS), { timeout: 10_000 }).toBe("78\t30");
 
 test("root logs in to a full primary every time, and clients get neither fewer nor ever more connections", async () => {
   const primary = await cluster.waitForPrimary();
   const flood = await fillServer(primary);
   for (let count = 0; count < 10; count += 1)
-    expect(await runPluginSqlAsRoot(primary, LIMITS)).toBe("root@localhost\t78\t30");
+    expect(await runPluginSqlAsRoot(primary, "SELECT CURRENT_USER()")).toBe("root@localhost");
+  await expectLimitsToReturn(primary);
   expect(flood.connections.size).toBeGreaterThanOrEqual(30);
   expect(flood.connections.size).toBeLessThan(78);
 
@@ -79,7 +85,22 @@ test("mysqld restores its limits if the agent dies while it lifts them", async (
   const before = await readSetTime();
   await liftConnectionLimit({ batch: sendAndDie, query: () => Promise.resolve([]) }, []);
   await expect.poll(readSetTime, { timeout: 10_000 }).not.toEqual(before);
-  await expect
-    .poll(() => runPluginSqlAsRoot(primary, LIMITS), { timeout: 10_000 })
-    .toBe("root@localhost\t78\t30");
+  await expectLimitsToReturn(primary);
+});
+
+test("during a lift, the agent reports a full server and blames no account", async () => {
+  const primary = await cluster.waitForPrimary();
+  const agent = await openConnection({ ...getAgentLogin(primary.directory), multipleStatements: true });
+  onTestFinished(() => agent.destroy());
+  let reported: unknown;
+  const batch = async (statements: readonly string[]) => {
+    // With no account counted as the agent's, this session would appear to have reached its limit.
+    const query = buildConnectionExhaustionQuery([]);
+    const at = statements.findIndex((sql) => sql.includes("SLEEP"));
+    const [results] = await agent.query(statements.with(at, query).join(";"));
+    reported = (results as unknown[])[at];
+    return [];
+  };
+  await liftConnectionLimit({ batch, query: () => Promise.resolve([]) }, []);
+  expect(reported).toMatchObject([{ who: "" }]);
 });
