@@ -95,7 +95,6 @@ export class MysqldChildProcess {
       pid: this.running?.pid,
       kind: this.running?.kind,
       armed: this.watchdog.armed,
-      canSuspend: true,
       lastExit: this.lastExit,
       complaints: this.loggedErrors,
     };

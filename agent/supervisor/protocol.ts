@@ -105,8 +105,6 @@ export interface SupervisorState {
   readonly pid?: number;
   readonly kind?: MysqldRunKind;
   readonly armed: boolean;
-  /** Only agents of 0.6.0 read this. */
-  readonly canSuspend?: true;
   readonly lastExit?: MysqldExit;
   /** The errors that the last mysqld logged. */
   readonly complaints?: readonly string[];

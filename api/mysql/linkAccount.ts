@@ -1,6 +1,5 @@
 /** The account with which replica clusters and clones read a cluster. */
 import { createHmac } from "node:crypto";
-import type { MySQLCluster } from "../kinds/mysqlcluster";
 import { LINK_USERNAME } from "../kinds/reservedNames";
 
 interface Login {
@@ -27,10 +26,4 @@ export const deriveLinkLogin = (replicationPassword: string): Login => ({
 export function deriveLoginKey(replicationPassword: string): string | undefined {
   const password = replicationPassword.trim();
   return password === "" ? undefined : createHmac("sha256", password).update("login-key").digest("base64url");
-}
-
-/** Agents up to 0.3.0 do not create the account, so a cluster that they lead is read with the members' login. */
-export function selectSourceLogin({ status }: Pick<MySQLCluster, "status">, replication: Login): Login {
-  const hasEarlierAgents = (status?.term ?? 0) > 0 && status?.linkAccount === undefined;
-  return hasEarlierAgents ? replication : deriveLinkLogin(replication.password);
 }

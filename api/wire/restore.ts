@@ -53,8 +53,6 @@ export const IN_PLACE_RESTORE_RESPONSE_SCHEMA = objectSchema({
   done: booleanSchema,
   /** A revert could not read the current accounts, so those that were created in SQL return locked. */
   locksAccounts: trueOrAbsentSchema,
-  /** Agents of 0.6.0 send this. It has no effect. */
-  keepsAccounts: trueOrAbsentSchema,
 });
 export type InPlaceRestoreResponse = InferMessage<typeof IN_PLACE_RESTORE_RESPONSE_SCHEMA>;
 

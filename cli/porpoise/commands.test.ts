@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { LABEL } from "../../api/kinds/labels";
+import { ANNOTATION, LABEL } from "../../api/kinds/labels";
 import { COMPONENT_IMAGES } from "../../api/mysql/images";
 import { toObjectRef, type KubeObject } from "../../lib/kube/objects";
 import { parseInstallOptions } from "../install/options";
@@ -128,36 +128,35 @@ test.each([
   expect(answer.code).toBe(code);
 });
 
-/** Installs Porpoise beside one MySQL pod of 0.5.0 and one of a later release. */
+/** Installs Porpoise beside one MySQL pod of 0.6.0, which has no annotation, and two of later releases. */
 async function installWithOlderPod(): Promise<Administrator> {
   const ann = new Administrator();
   await ann.runCommand("install");
   const labels = { [LABEL.managedBy]: "porpoise", [LABEL.component]: "instance", [LABEL.cluster]: "shop" };
-  for (const [name, ...variables] of [
-    ["shop-0-0", POD_ENV.instance],
-    ["shop-1-0", POD_ENV.instance, POD_ENV.podUid],
-  ] as const) {
-    const spec = { containers: [{ name: "mysql", env: variables.map((one) => ({ name: one })) }] };
-    ann.api.put({ apiVersion: "v1", kind: "Pod", metadata: { name, namespace: "retail", labels }, spec });
+  const spec = { containers: [{ name: "mysql", env: [{ name: POD_ENV.instance }] }] };
+  for (const [index, release] of [undefined, "0.7.0", "0.10.0"].entries()) {
+    const annotations = release === undefined ? undefined : { [ANNOTATION.release]: release };
+    const metadata = { name: `shop-${index}-0`, namespace: "retail", labels, annotations };
+    ann.api.put({ apiVersion: "v1", kind: "Pod", metadata, spec });
   }
   return ann;
 }
 
 test.each(["upgrade", "install"])(
-  "%s lists the pods from before 0.6.0 and changes nothing",
+  "%s lists the pods from before 0.7.0 and changes nothing",
   async (command) => {
     const ann = await installWithOlderPod();
     for (const deployment of ann.api.all("Deployment"))
       ann.api.put({
         ...deployment,
-        metadata: { ...deployment.metadata, labels: { [APP_VERSION_LABEL]: "0.5.0" } },
+        metadata: { ...deployment.metadata, labels: { [APP_VERSION_LABEL]: "0.6.0" } },
       });
     const stored = () =>
       [...ann.api.objects.values()].filter(({ kind }) => kind !== "SelfSubjectAccessReview");
     const before = structuredClone(stored());
     const { err, code } = await ann.runCommand(command);
     expect(err).toContain("retail/shop-0-0 of cluster shop");
-    expect(err).not.toContain("shop-1-0");
+    expect(err).not.toMatch(/shop-[12]-0/);
     expect([code, stored()]).toEqual([1, before]);
   },
 );

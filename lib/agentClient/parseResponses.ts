@@ -34,17 +34,7 @@ const MAX_DEPTH = 6;
 const ELLIPSIS = "…";
 
 export const parseMemberStatusResponse = (body: string): MemberStatus =>
-  addFieldsMissingInPreviousRelease(validate(MEMBER_STATUS_SCHEMA, parseAndTruncate(body)));
-
-/** Agents of 0.6.0 report these two facts only in their texts, which can no longer change. */
-function addFieldsMissingInPreviousRelease(status: MemberStatus): MemberStatus {
-  if (!status.agentVersion?.startsWith("0.6.")) return status;
-  return {
-    ...status,
-    ...(status.phase.includes(" failed and is being retried: ") && { isReplicationFailing: true }),
-    ...(status.cause?.startsWith("failed to clone from ") && { causeReason: "CloneFailed" }),
-  };
-}
+  validate(MEMBER_STATUS_SCHEMA, parseAndTruncate(body));
 
 export const parseIntentResponse = (body: string): IntentResponse =>
   validate(INTENT_RESPONSE_SCHEMA, parseAndTruncate(body));

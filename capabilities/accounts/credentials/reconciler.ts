@@ -26,13 +26,8 @@ export const credentialsReconciler: Reconciler = {
   }),
 };
 
-/**
- * Agents that report a safety level create the account. It stays named while there is no primary, so that an
- * election never hands the members' own login to a replica cluster.
- */
+/** The agents create the account. It stays named while none of them responds. */
 function getLinkAccount({ cluster, members, initialised }: ClusterStatusContext): string | undefined {
   const agents = initialised ? [members.leader] : members.all.map(({ member }) => member);
-  return agents.some((agent) => agent?.safetyLevel !== undefined)
-    ? LINK_USERNAME
-    : cluster.status?.linkAccount;
+  return agents.some((agent) => agent !== undefined) ? LINK_USERNAME : cluster.status?.linkAccount;
 }

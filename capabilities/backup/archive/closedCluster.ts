@@ -7,7 +7,7 @@ import {
   type GtidSet,
 } from "../../../api/mysql/gtid";
 import { describeInstanceState, type ObservedInstance } from "../../core/cluster/instance";
-import { getHighestTerm, reportsPrimaryRole } from "../../core/cluster/members/leadership";
+import { getHighestTerm } from "../../core/cluster/members/leadership";
 import type { ReconcileContext } from "../../core/reconciler/context";
 
 export interface ClosedCluster {
@@ -19,9 +19,7 @@ export interface ClosedCluster {
   readonly waitsFor?: string;
 }
 
-/** 0.1.0 closes on request, but does not report `closed`. */
-const isOpen = ({ member }: ObservedInstance): boolean =>
-  member !== undefined && !(member.closed ?? !reportsPrimaryRole(member));
+const isOpen = ({ member }: ObservedInstance): boolean => member !== undefined && member.closed !== true;
 
 /** A member without a cluster ID has started on an empty volume. */
 const isReadable = ({ member, pod }: ObservedInstance): boolean =>

@@ -52,10 +52,7 @@ async function runFor(seconds: number): Promise<void> {
 const isTornDown = (): boolean => harness.listStatefulSetNames().length === 0;
 const getSourceHost = () => (harness.getArchiverConfig()["source"] as { host: string }).host;
 
-test.each([
-  ["current agents", {}],
-  ["the agents of 0.1.0, which do not report that they are closed", { closed: undefined }],
-])("closes the primary and archives its last commits before the teardown, with %s", async (_, more) => {
+test("closes the primary and archives its last commits before the teardown", async () => {
   deleteCluster();
   await runFor(10);
   expect(isToldToClose()).toBe(true);
@@ -66,7 +63,7 @@ test.each([
   });
   expect(getSourceHost()).toBe("shop-primary.retail.svc");
 
-  closeMembers(453, more);
+  closeMembers(453);
   await harness.reconcile();
   expect(harness.getArchiverConfig()).toMatchObject({
     source: { host: "shop-0-0.shop-instances.retail.svc", port: 3306, isClosed: true },

@@ -228,7 +228,7 @@ describe("swapping in restored data", () => {
     await harness.reconcileTimes(2);
     expect([harness.isClosed(), harness.describeRestore("back")]).toEqual([
       false,
-      expect.stringMatching(/^Preparing: Waiting for the pods from before Porpoise 0.6.0/),
+      expect.stringMatching(/^Preparing: Waiting for the pods from before Porpoise 0.7.0/),
     ]);
   });
 

@@ -10,7 +10,7 @@ import { findRemoteSourceCluster, findLocalSourceCluster } from "./sourceCluster
 
 const agentUsernames = ["porpoise", "porpoise_repl"];
 
-test("a source hands out the link account once its agent creates it, and also while it has no primary", async () => {
+test("a source hands out the link account, also while it has no primary", async () => {
   const harness = new OperationTestHarness();
   await harness.createReadyCluster();
   const { kube } = harness;
@@ -22,19 +22,10 @@ test("a source hands out the link account once its agent creates it, and also wh
       { namespace: "retail", name: "shop" },
     );
   };
-  const leader = harness.agents.members.get("shop-0")!;
-
-  await kube.patchStatus({ ...harness.cluster(), namespace: "retail", name: "shop" }, { linkAccount: null });
-  harness.agents.members.set("shop-0", { ...leader, safetyLevel: undefined });
-  expect(await find()).toMatchObject({
-    credentials: { "repl-username": "porpoise_repl", "repl-password": password },
-  });
-
   const credentials = {
     "repl-username": "porpoise_link",
     "repl-password": deriveLinkLogin(password).password,
   };
-  harness.agents.members.set("shop-0", { ...leader, safetyLevel: 1 });
   expect(await find()).toMatchObject({ credentials, agentUsernames });
   harness.agents.members.clear();
   expect(await find()).toMatchObject({ credentials, agentUsernames });

@@ -5,7 +5,7 @@ import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { resourceNames } from "../../../api/kinds/names";
 import { listSourceEndpoints, formatRemoteSourceName } from "../../../api/kinds/externalSource";
 import { LINK_USERNAME } from "../../../api/kinds/reservedNames";
-import { selectSourceLogin } from "../../../api/mysql/linkAccount";
+import { deriveLinkLogin } from "../../../api/mysql/linkAccount";
 import { getSeriesFeatures, MYSQL_SERIES } from "../../../api/mysql/series";
 import { getServiceMysqlPort } from "../../../api/plan/services";
 import { MYSQL_ADMIN_PORT } from "../../../api/wire/agent";
@@ -83,11 +83,7 @@ async function readLocalSource(context: LookupContext, cluster: MySQLCluster): P
   );
   if (clusterId === undefined || !system || !agent || !tls)
     return { waitsFor: `cluster ${sourceName}, which is still being created` };
-  const replication = {
-    username: decodeSecretValue(system, "repl-username"),
-    password: decodeSecretValue(system, "repl-password"),
-  };
-  const { username, password } = selectSourceLogin(cluster, replication);
+  const { username, password } = deriveLinkLogin(decodeSecretValue(system, "repl-password"));
   return {
     name: sourceName,
     clusterId,
@@ -98,7 +94,7 @@ async function readLocalSource(context: LookupContext, cluster: MySQLCluster): P
       "repl-password": password,
       "ca.crt": decodeSecretValue(agent, "ca.crt"),
     },
-    agentUsernames: [decodeSecretValue(system, "username"), replication.username],
+    agentUsernames: [decodeSecretValue(system, "username"), decodeSecretValue(system, "repl-username")],
   };
 }
 

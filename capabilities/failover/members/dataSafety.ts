@@ -38,7 +38,7 @@ function onlyVotersAcknowledge(
     return [falseCondition("OnlyVotersAcknowledge", "ExternalAcknowledger", message)];
   }
   const isGuarded =
-    primary?.safetyLevel !== undefined && primary.group === undefined && (primary.configuration?.k ?? 0) > 0;
+    primary !== undefined && primary.group === undefined && (primary.configuration?.k ?? 0) > 0;
   return isGuarded
     ? [trueCondition("OnlyVotersAcknowledge", "No external semi-synchronous replica is connected.")]
     : [];

@@ -44,9 +44,9 @@ test("reports the pods and the way out, and keeps the cluster ready", async () =
 test("changes no template, pod or agent, and adds no instance", async () => {
   harness.dependencies = { ...harness.dependencies, bundle: { code: Buffer.from("agent"), sha256: "new" } };
   for (const name of SAMPLE_VOTER_NAMES)
-    harness.agents.updateMember(name, { safetyLevel: 2, bundle: { sha256: "old" } });
+    harness.agents.updateMember(name, { safetyLevel: 4, bundle: { sha256: "old" } });
   await harness.reconcileTimes(2);
-  expect(harness.condition("AgentsPatched").message).toContain("the pods from before Porpoise 0.6.0");
+  expect(harness.condition("AgentsPatched").message).toContain("the pods from before Porpoise 0.7.0");
   harness.applySpec({ instances: 5, resources: { requests: { memory: "2Gi" } }, update: { agent: "now" } });
   await harness.reconcileTimes(3);
   expect(describeSets()).toEqual(["old 1", "old 1", "old 1"]);

@@ -7,8 +7,7 @@ const REWRITTEN = "127.0.0.1:31999/library/mysql:8.4-zarf-1";
 
 test.each([
   { pod: "with a rewritten image", image: REWRITTEN, annotation: ANNOTATION.requestedImage },
-  { pod: "of an earlier release under Zarf", image: REWRITTEN, annotation: "zarf.dev/original-image-mysql" },
-  { pod: "of an earlier release", image: "mysql:8.4", annotation: "unrelated" },
+  { pod: "without the annotation", image: "mysql:8.4", annotation: "unrelated" },
 ])("only a change of the requested image is an upgrade for a pod $pod", ({ image, annotation }) => {
   const annotations = { [ANNOTATION.revision]: "old", [annotation]: "mysql:8.4" };
   const stored = {

@@ -123,14 +123,10 @@ function readPodTimestamps({ metadata, status }: Pod): Pick<ObservedPod, "create
   };
 }
 
-/** Zarf's own record of the image, for pods that were created before Porpoise 0.6.0. */
-const ZARF_ORIGINAL_IMAGE = "zarf.dev/original-image-mysql";
-
 function observeMysqlContainer(pod: Pod): Pick<ObservedPod, "image" | "memoryBytes" | "memoryLimitBytes"> {
   const { annotations = {} } = pod.metadata;
   const image =
     annotations[ANNOTATION.requestedImage] ??
-    annotations[ZARF_ORIGINAL_IMAGE] ??
     pod.spec?.containers?.find(({ name }) => name === "mysql")?.image;
   // Older kubelets do not report the actual resources, so the spec is the fallback.
   const { bytes, limitBytes } = getUsableMemory(getActualPodResources(pod) ?? getRequestedPodResources(pod));

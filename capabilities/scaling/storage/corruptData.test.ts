@@ -78,10 +78,3 @@ test("an unresponsive member's corruption is remembered without the message, and
   expect(after.members?.map(({ corruptTables }) => corruptTables)).toEqual([undefined, ["a.b"], []]);
   expect(findCondition(after)?.message).toMatch(/on shop-1, in "a\.b".*on shop-2/);
 });
-
-test("the report of release 0.5.0 stays until every member responds", () => {
-  const { conditions } = computeStatus([{}, corrupt("a.b"), {}]);
-  const upgraded = computeStatus([{}, null, {}], { ...computeStatus([{}, {}, {}]), conditions });
-  expect(findCondition(computeStatus([{}, null, {}], upgraded))?.reason).toBe("Corrupt");
-  expect(findCondition(computeStatus([{}, {}, {}], upgraded))?.status).toBe("True");
-});

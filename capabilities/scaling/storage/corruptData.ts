@@ -1,6 +1,6 @@
 /** Describes corrupt data and its remedy for the StorageHealthy condition. Pure. */
-import { getCorruptTables, type ObservedInstance } from "../../core/cluster/instance";
-import { findClusterCondition, type ClusterStatusContext } from "../../core/reconciler/statusFacts";
+import { getCorruptTables } from "../../core/cluster/instance";
+import type { ClusterStatusContext } from "../../core/reconciler/statusFacts";
 
 const NO_INTACT_COPY =
   "No other member is known to have an intact copy. Drop each corrupt table and reload it from a dump, or restore a backup (docs/storage.md).";
@@ -14,7 +14,7 @@ export function describeCorruptData(facts: ClusterStatusContext): string | undef
     const tables = getCorruptTables(instance, facts.cluster);
     return tables ? [describeDamage(instance.name, tables)] : [];
   });
-  if (damage.length === 0) return describeUnattributedDamage(facts, instances);
+  if (damage.length === 0) return undefined;
   const hasSuccessor = facts.members.assessments.some(({ canTakeOver }) => canTakeOver);
   const advice = hasSuccessor ? "Check the node's disk." : NO_SUCCESSOR;
   const remedy = damage.length === instances.length ? NO_INTACT_COPY : advice;
@@ -25,16 +25,4 @@ export function describeCorruptData(facts: ClusterStatusContext): string | undef
 function describeDamage(name: string, tables: readonly string[]): string {
   const quoted = tables.map((table) => JSON.stringify(table)).join(", ");
   return `There is a corrupt page on ${name}, in ${quoted || "a tablespace that its log identifies"}.`;
-}
-
-/** Release 0.5.0 did not write `corruptTables`, so its report may concern any member that does not respond. */
-function describeUnattributedDamage(
-  { cluster: { status } }: ClusterStatusContext,
-  instances: readonly ObservedInstance[],
-): string | undefined {
-  const wasCorrupt = findClusterCondition(status, "StorageHealthy")?.reason === "Corrupt";
-  const wasAttributed = status?.members?.some(({ corruptTables }) => corruptTables !== undefined);
-  const silent = instances.filter(({ member }) => !member).map(({ name }) => name);
-  if (!wasCorrupt || wasAttributed || silent.length === 0) return undefined;
-  return `A corrupt page was found earlier, and may be on an unresponsive member. Start or rebuild ${silent.join(", ")}.`;
 }

@@ -41,13 +41,13 @@ const MAX_WRITE_GAP_MS = 3_000;
 
 export async function upgradeFromPreviousRelease(): Promise<void> {
   await runTimedStep("adding HAProxy to the cluster", addProxy);
-  const logInAsTenant = await runTimedStep("giving a tenant ROLE_ADMIN", declareEscalatingTenant);
+  const logInAsTenant = await runTimedStep("narrowing a tenant to a missing table", declareNarrowedTenant);
   await upgradeAndVerify();
-  await runTimedStep("checking that the tenant has lost ROLE_ADMIN and nothing else", () =>
+  await runTimedStep("checking that the tenant has lost UPDATE and nothing else", () =>
     waitForLogins(
       "the revocation",
       logInAsTenant,
-      (grants) => grants.includes("GRANT SELECT ON `mine`") && !grants.includes("ROLE_ADMIN"),
+      (grants) => grants.includes("GRANT SELECT ON `other`") && !grants.includes("UPDATE"),
     ),
   );
 }
@@ -58,17 +58,22 @@ async function addProxy(): Promise<void> {
   await waitForReadyProxyPods(CLUSTER, PROXIES, STEP_TIMEOUT_MS);
 }
 
-/** Release 0.6.0 grants a dynamic privilege on the whole server, whatever its declared scope. */
-async function declareEscalatingTenant(): Promise<() => Promise<string[]>> {
+/** Release 0.7.0 delays the revocations in a database while a grant waits for one of its tables. */
+async function declareNarrowedTenant(): Promise<() => Promise<string[]>> {
   await ensureNamespace(TENANT_NAMESPACE);
   await patchSpec(`mysql/${CLUSTER.name}`, { allowedNamespaces: [TENANT_NAMESPACE] });
   const logIn = await declareUser(TENANT_NAMESPACE, "tenant", {
-    grants: [
-      { scope: "mine.*", privileges: ["ROLE_ADMIN"] },
-      { scope: "mine.*", privileges: ["SELECT"] },
-    ],
+    grants: [{ scope: "mine.*", privileges: ["UPDATE"] }],
   });
-  await waitForLogins("the grant", logIn, (grants) => grants.includes("GRANT ROLE_ADMIN ON *.*"));
+  await waitForLogins("the grant", logIn, (grants) => grants.includes("GRANT UPDATE ON `mine`"));
+  const grants = ["mine.missing", "other.*"].map((scope) => ({ scope, privileges: ["SELECT"] }));
+  await patchSpec("mysqluser/tenant", { grants }, TENANT_NAMESPACE);
+  // The second grant shows that the agent has applied the edit.
+  await waitForLogins(
+    "the delayed revocation",
+    logIn,
+    (all) => all.includes("GRANT SELECT ON `other`") && all.includes("GRANT UPDATE ON `mine`"),
+  );
   return logIn;
 }
 

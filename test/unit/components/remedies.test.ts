@@ -54,30 +54,12 @@ test.each([
 
 test.each<[string, Partial<MemberStatus>, RegExp]>([
   ["its reason", { cause: "any text", causeReason: "CloneFailed" }, /^wait for the clone/],
-  ["the text of 0.6.0", { agentVersion: "0.6.0", cause: "failed to clone from x" }, /^wait for the clone/],
-  ["no other text", { agentVersion: "0.7.0", cause: "failed to clone from x" }, /^correct the option/],
+  ["no text", { cause: "failed to clone from x" }, /^correct the option/],
 ])("a failed clone attempt is recognised by %s", async (_, report, action) => {
   const cluster = await reconcileWith({
     "shop-1": { ready: false, mysqld: "down", causeReason: "Other", ...report },
   });
   expect(findAction(cluster, "StartupFailed")).toMatch(action);
-});
-
-test.each([
-  ["0.6.0", true],
-  ["0.7.0", undefined],
-])("the phase of a %s agent sets isReplicationFailing to %s", (agentVersion, expected) => {
-  const phase = "replication from shop-0 failed and is being retried: error 2003";
-  const identity = { name: "shop-1", memberId: "shop-1.1", role: "replica", generation: 1, term: 1 };
-  const body = JSON.stringify({
-    ...identity,
-    ready: false,
-    mysqld: "running",
-    errant: "",
-    agentVersion,
-    phase,
-  });
-  expect(parseMemberStatusResponse(body).isReplicationFailing).toBe(expected);
 });
 
 test("a status without remedies, as older releases stored it, gets no command that inspects the primary", async () => {

@@ -25,6 +25,12 @@ const {
   ...otherSchemas
 } = createRequire(__filename)("../../released/messages/testdata/9a3ef729a.cjs");
 
+/** The previous release's schemas have these fields, but only the release before it read them. */
+const UNREAD_FIELDS = new Set(["fences", "keepsAccounts", "readsScrypt", "takesBack"]);
+
+const omitUnreadFields = (message: unknown): object =>
+  JSON.parse(JSON.stringify(message), (key, value) => (UNREAD_FIELDS.has(key) ? undefined : value));
+
 describe("the previous release's messages are accepted", () => {
   test("by members", () => {
     const types = new Set(sent.raft.map(({ type }) => type));
@@ -35,7 +41,9 @@ describe("the previous release's messages are accepted", () => {
   test("by the controller", () => {
     expect(sent.statuses.length).toBeGreaterThan(0);
     for (const status of sent.statuses)
-      expect(parseMemberStatusResponse(JSON.stringify(status))).toEqual(status);
+      expect(omitUnreadFields(parseMemberStatusResponse(JSON.stringify(status)))).toEqual(
+        omitUnreadFields(status),
+      );
   });
 
   test.each<["intents" | "accounts", Schema]>([
@@ -72,7 +80,7 @@ describe("the previous release's message schemas", () => {
       await each(schema, (message) => {
         // JSON has no Infinity, which the parser reads from null.
         expect(JSON.parse(JSON.stringify(parseWireMessage(current[name], message)))).toMatchObject(
-          message as object,
+          omitUnreadFields(message),
         );
       });
     },

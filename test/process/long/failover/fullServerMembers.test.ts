@@ -1,5 +1,4 @@
-/** More cases of test/process/failover/fullServer.test.ts: other pods, Group Replication and an updated agent. */
-import { readFile } from "node:fs/promises";
+/** More cases of test/process/failover/fullServer.test.ts: other pods and Group Replication. */
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { MYSQL_ADMIN_PORT } from "../../../../api/wire/agent";
@@ -21,7 +20,6 @@ import type { LoopbackCluster, LoopbackClusterOptions, LoopbackInstance } from "
 import { startGroupCluster, testInNamespace } from "../../../kit/process/groupCluster";
 import { getAgentLogin } from "../../../kit/process/podSetup";
 import { openConnection } from "../../../kit/process/query";
-import { buildReleasedPrograms, RELEASE_0_6_0, replaceAgents } from "../../../kit/process/releasedAgents";
 
 const POLL = { timeout: 60_000 };
 
@@ -106,22 +104,6 @@ test("a restarted agent logs in without the extra connection, and root cannot pa
     return runPluginSqlAsRoot(replica, "SELECT 1").catch(String);
   };
   await expect.poll(tryWhileOffline, POLL).toMatch(/ERROR 3032/);
-}, 300_000);
-
-test("agents that replace those of 0.6.0 on full servers admit root and switch over, without a restart", async () => {
-  const cluster = await startCluster({ programs: await buildReleasedPrograms(RELEASE_0_6_0) });
-  const replica = findReplica(cluster, await cluster.waitForPrimary());
-  const readPids = () => Promise.all(cluster.instances.map((instance) => instance.mysqldPid()));
-  const pids = await readPids();
-  const readers = await fillServer(replica);
-  const primary = await replaceAgents(cluster);
-  await readers.stop();
-
-  await fillServer(primary);
-  expect(await runPluginSqlAsRoot(primary, "SELECT @@admin_address")).toBe("NULL");
-  await expectCleanSwitchover(cluster);
-  expect(await readPids()).toEqual(pids);
-  expect(await readFile(primary.logFile, "utf8")).not.toContain("killing mysqld");
 }, 300_000);
 
 testInNamespace("a full group admits root and switches over without a restart", async () => {
