@@ -6,9 +6,10 @@ import {
   createBinlogCipher,
   ENCRYPTION_HEADER_BYTES,
   createEncryptedLog,
+  parseEncryptionHeader,
   type BinlogCipher,
   type BinlogKeyLookup,
-} from "./encrypted";
+} from "../../lib/keyring/encryptedLog";
 import type { BinlogRange } from "./locate";
 
 /** If the first log is encrypted, the output is encrypted too, with a new file password. */
@@ -18,7 +19,7 @@ export async function* streamLogRanges(
 ): AsyncGenerator<Buffer> {
   const head = ranges[0] && (await readEncryptionHeader(ranges[0].file));
   if (head === undefined || keys === undefined) return yield* streamDecryptedRanges(ranges, keys);
-  const log = createEncryptedLog(head, keys);
+  const log = createEncryptedLog(parseEncryptionHeader(head).keyName, keys);
   yield log.header;
   let offset = 0;
   for await (const chunk of streamDecryptedRanges(ranges, keys)) {

@@ -13,7 +13,7 @@ import { containsGtidSet, parseGtidSet, type GtidText } from "../../api/mysql/gt
 import { fsyncPath } from "../../utils/fsyncPath";
 import type { BinlogRange } from "./locate";
 import { streamLogRanges } from "./copyRanges";
-import type { BinlogKeyLookup } from "./encrypted";
+import type { BinlogKeyLookup } from "../../lib/keyring/encryptedLog";
 import { readFreeDiskBytes } from "../store/diskFull";
 
 const MIB = 1024 ** 2;

@@ -10,7 +10,7 @@ import { BINLOG_MAGIC } from "../../api/mysql/binlog";
 import { parseGtidSet } from "../../api/mysql/gtid";
 import { streamDecryptedLog } from "./copyRanges";
 import { truncateBinlogTail } from "./truncateTail";
-import type { BinlogKeyLookup } from "./encrypted";
+import type { BinlogKeyLookup } from "../../lib/keyring/encryptedLog";
 import { readGtidsFromLogs } from "./locate";
 import { scanBinlogFile } from "./scan";
 import { findErrantTail } from "./tail";

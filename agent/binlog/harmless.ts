@@ -22,7 +22,7 @@ import {
 import { ByteWindow } from "../../lib/binlogSearch/byteWindow";
 import { readPayloadEvents } from "../../lib/binlogSearch/payload";
 import { getErrorMessage } from "../../utils/errorMessage";
-import type { BinlogKeyLookup } from "./encrypted";
+import type { BinlogKeyLookup } from "../../lib/keyring/encryptedLog";
 import { areHarmlessStatements } from "./harmlessStatements";
 import { openBinlogReader, scanBinlogFile, type BinlogFileReader } from "./scan";
 import { readBinlogIndex } from "./tail";

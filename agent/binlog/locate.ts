@@ -14,7 +14,7 @@ import {
   unionGtidSets,
   type GtidSet,
 } from "../../api/mysql/gtid";
-import type { BinlogKeyLookup } from "./encrypted";
+import type { BinlogKeyLookup } from "../../lib/keyring/encryptedLog";
 import { scanBinlogFile, EmptyBinlogError, UnreadableBinlogError, type BinlogTransaction } from "./scan";
 import { readBinlogIndex } from "./tail";
 

@@ -10,7 +10,7 @@ import {
   ENCRYPTION_HEADER_BYTES,
   type BinlogCipher,
   type BinlogKeyLookup,
-} from "./encrypted";
+} from "../../lib/keyring/encryptedLog";
 
 const CHUNK_BYTES = 1024 * 1024;
 

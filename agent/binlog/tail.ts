@@ -10,7 +10,7 @@ import { readFile } from "node:fs/promises";
 import { dirname, isAbsolute, join } from "node:path";
 import { formatGtidSet, hasGtid, subtractGtidSet, type GtidSet, type GtidText } from "../../api/mysql/gtid";
 import { formatGtidList } from "../../api/mysql/binlog";
-import type { BinlogKeyLookup } from "./encrypted";
+import type { BinlogKeyLookup } from "../../lib/keyring/encryptedLog";
 import { scanBinlogFile, UnreadableBinlogError, type BinlogTransaction } from "./scan";
 
 export type BinlogTail =

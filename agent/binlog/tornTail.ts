@@ -7,7 +7,7 @@ import {
   EVENT_HEADER_BYTES,
   parseBinlogEventHeader,
 } from "../../api/mysql/binlog";
-import type { BinlogKeyLookup } from "./encrypted";
+import type { BinlogKeyLookup } from "../../lib/keyring/encryptedLog";
 import { openBinlogReader, type BinlogFileReader } from "./scan";
 
 const CHECKSUM_BYTES = 4;

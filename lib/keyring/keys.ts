@@ -81,6 +81,10 @@ export function findMasterKey(keyring: Keyring, name: string): Buffer | undefine
   return found && Buffer.from(found.data, "hex");
 }
 
+/** Returns the name of the key that a server with this UUID uses for new binary and relay logs. */
+export const getCurrentBinlogKeyName = (keyring: Keyring, server: string): string =>
+  binlogKeyName(server, decodeNumber(find(keyring, currentKeyPointerName(server))));
+
 function upsertElements({ version, elements }: Keyring, more: readonly KeyringElement[]): Keyring {
   const names = new Set(more.map(({ data_id }) => data_id));
   return { version, elements: [...elements.filter(({ data_id }) => !names.has(data_id)), ...more] };

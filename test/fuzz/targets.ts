@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { PassThrough, Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js";
-import { parseEncryptionHeader } from "../../agent/binlog/encrypted";
+import { parseEncryptionHeader } from "../../lib/keyring/encryptedLog";
 import { scanBinlogFile } from "../../agent/binlog/scan";
 import { parseDiskCounters } from "../../agent/member/health/diskIo";
 import { GeneralLogParser } from "../../agent/diagnostics/logs/generalLog";

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { BINLOG_MAGIC, parseBinlogEventHeader } from "../../api/mysql/binlog";
 import { EMPTY_GTID_SET } from "../../api/mysql/gtid";
+import { RelayLogFolder } from "../../workloads/restore/replay/relayLogFolder";
 import { ForeignKeyGraph } from "../../workloads/restore/selective/foreignKeys";
 import { SelectiveLogRewriter } from "../../workloads/restore/selective/rewrite";
 import { SelectiveScope } from "../../workloads/restore/selective/scope";
@@ -30,7 +31,7 @@ export async function rewriteForLab(
   const rewriter = new SelectiveLogRewriter(rules, executedGtids);
   const folder = mkdtempSync(join(tmpdir(), "selective-"));
   try {
-    await rewriter.rewrite(read, join(folder, "log"));
+    await rewriter.rewrite(read, new RelayLogFolder(folder), "log");
     return { log: readFileSync(join(folder, "log")), rewriter };
   } finally {
     rmSync(folder, { recursive: true });

@@ -14,7 +14,7 @@ import { formatGtidSet, hasGtid, parseGtidSet, subtractGtidSet, type GtidSet } f
 import type { SearchRequest } from "../../../api/wire/transactionSearch";
 import type { SearchableLog, SearchableLogs } from "../../../lib/binlogSearch/serve";
 import { KeyringManager } from "../../../lib/keyring/manager";
-import type { BinlogKeyLookup } from "../../binlog/encrypted";
+import type { BinlogKeyLookup } from "../../../lib/keyring/encryptedLog";
 import { openBinlogReader, scanBinlogFile } from "../../binlog/scan";
 import { buildEncryptionOptions, type AgentEnv } from "../../runtime/env";
 import { MYSQL_CONNECT_TIMEOUT_MS } from "../../mysqld/connections/connect";

@@ -4,7 +4,7 @@
  */
 import { open } from "node:fs/promises";
 import { parseBinlogEventHeader, EVENT_HEADER_BYTES, BINLOG_MAGIC } from "../../../api/mysql/binlog";
-import type { BinlogKeyLookup } from "../../binlog/encrypted";
+import type { BinlogKeyLookup } from "../../../lib/keyring/encryptedLog";
 import { openBinlogReader, type BinlogFileReader } from "../../binlog/scan";
 import type { MysqlSession } from "../../mysqld/connections/session";
 import type { RowChangeEvent } from "./rollbackPlan";

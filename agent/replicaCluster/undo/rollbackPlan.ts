@@ -20,7 +20,7 @@ import {
   ROW_EVENT_HEADER_BYTES,
 } from "../../../api/mysql/events";
 import { parseGtidSet, type GtidSet } from "../../../api/mysql/gtid";
-import type { BinlogKeyLookup } from "../../binlog/encrypted";
+import type { BinlogKeyLookup } from "../../../lib/keyring/encryptedLog";
 import { areHarmlessStatements } from "../../binlog/harmlessStatements";
 import type { BinlogRange } from "../../binlog/locate";
 import { openBinlogReader } from "../../binlog/scan";

@@ -15,6 +15,7 @@ import {
   type SqlQueryFunction,
 } from "../../job/mysqld";
 import { waitUntilApplied } from "./applierProgress";
+import { RelayLogFolder } from "./relayLogFolder";
 
 /** A temporary account, because the Job knows none of the passwords in the restored data. */
 const ACCOUNT = "porpoise-replay";
@@ -79,7 +80,7 @@ export interface BinlogApplierOptions {
 export class BinlogApplier {
   private constructor(
     public server: JobMysqld,
-    readonly relayLogFolder: string,
+    readonly logs: RelayLogFolder,
   ) {}
 
   static async start(mysqld: JobMysqldConfig, input: BinlogApplierOptions): Promise<BinlogApplier> {
@@ -96,14 +97,13 @@ export class BinlogApplier {
       ...options,
       ...buildApplierOptions(relayLogFolder),
     });
-    const applier = new BinlogApplier(server, relayLogFolder);
     try {
       await rm(join(relayLogFolder, ACCOUNT_FILE));
       await server.query("RESET REPLICA ALL");
       // Data that is discarded after any failure needs no crash recovery. The setting is stored with the data.
       await server.query("ALTER INSTANCE DISABLE INNODB REDO_LOG");
       if (skipGtids.size > 0) await server.query(`SET GLOBAL gtid_purged = '+${formatGtidSet(skipGtids)}'`);
-      return applier;
+      return new BinlogApplier(server, await RelayLogFolder.forServer(relayLogFolder, mysqld, datadir));
     } catch (error) {
       await server.kill();
       throw error;
@@ -111,7 +111,7 @@ export class BinlogApplier {
   }
 
   /**
-   * Applies these files and removes them. They must be in the relay log folder, and not be named `log.*`.
+   * Applies these files and removes them. They must be in `logs`, and not be named `log.*`.
    * @param gtids all transactions in the files
    * @param onProgress receives the fraction that has been applied
    * @throws Error with MySQL's message, which names the transaction
@@ -121,18 +121,18 @@ export class BinlogApplier {
     gtids: GtidSet,
     onProgress: (applied: number) => void,
   ): Promise<void> {
-    const batch = { files: files.map((file) => join(this.relayLogFolder, file)), gtids, onProgress };
+    const batch = { files: files.map((file) => this.logs.locate(file)), gtids, onProgress };
     // A privileged session can log statements, which the fast channel rejects. The second attempt skips the
     // transactions that the first one applied.
     const failure =
       (await this.runChannel(GTID_ONLY_CHANNEL, batch)) && (await this.runChannel(ANY_FORMAT_CHANNEL, batch));
     if (failure !== undefined) throw new Error(failure);
-    for (const file of batch.files) await rm(file);
+    for (const file of files) await this.logs.remove(file);
   }
 
   /** @returns why the batch was not applied completely */
   private async runChannel(settings: string, batch: RelayLogBatch): Promise<string | undefined> {
-    const { server, relayLogFolder } = this;
+    const [server, relayLogFolder] = [this.server, this.logs.path];
     const { files } = batch;
     await server.query(
       `CHANGE REPLICATION SOURCE TO SOURCE_HOST = 'archive.invalid', SOURCE_USER = 'none' ${settings}`,
@@ -161,7 +161,7 @@ export class BinlogApplier {
 
   readonly query: SqlQueryFunction = (statement) => this.server.query(statement);
 
-  /** Continues on a new mysqld, because some options cannot be changed at run time. */
+  /** Continues on a new mysqld with the same keyring, because some options cannot be changed at run time. */
   async restart(mysqld: JobMysqldConfig, input: BinlogApplierOptions): Promise<void> {
     await this.stop();
     this.server = (await BinlogApplier.start(mysqld, input)).server;
@@ -173,7 +173,7 @@ export class BinlogApplier {
     await this.storeExecutedGtids();
     await this.server.query(`DROP USER IF EXISTS '${ACCOUNT}'@localhost`);
     await this.server.stop();
-    await rm(this.relayLogFolder, { recursive: true, force: true });
+    await rm(this.logs.path, { recursive: true, force: true });
   }
 
   /**
@@ -195,6 +195,6 @@ export class BinlogApplier {
   /** Cleans up after a failure. Does nothing after `stop`. */
   async kill(): Promise<void> {
     await this.server.kill();
-    await rm(this.relayLogFolder, { recursive: true, force: true });
+    await rm(this.logs.path, { recursive: true, force: true });
   }
 }

@@ -4,6 +4,7 @@ import { PassThrough, Readable } from "node:stream";
 import { beforeEach, expect, test, vi } from "vitest";
 import { EMPTY_GTID_SET } from "../../../api/mysql/gtid";
 import { createTemporaryDirectory } from "../../../test/kit/temporaryDirectory";
+import { RelayLogFolder } from "./relayLogFolder";
 import { replayBatches, type BinlogReplayOptions } from "./replay";
 import { buildReplaySizeOptions } from "./sizing";
 
@@ -27,16 +28,20 @@ test("downloads exactly one batch ahead of the one that is being applied", async
     expect(file).toBe(expected.shift()?.[0]);
     rmSync(join(folder, file));
   };
-  await replayBatches({ apply }, folder, buildReplay(["a", "b", "c"].map((data) => Readable.from(data))));
+  await replayBatches(
+    { apply },
+    new RelayLogFolder(folder),
+    buildReplay(["a", "b", "c"].map((data) => Readable.from(data))),
+  );
   expect(expected).toEqual([]);
 });
 
 test("a failed batch cancels the download of the next one", async () => {
   const endless = new PassThrough();
   const apply = () => Promise.reject(new Error("duplicate key"));
-  await expect(replayBatches({ apply }, folder, buildReplay([Readable.from("a"), endless]))).rejects.toThrow(
-    "duplicate key",
-  );
+  await expect(
+    replayBatches({ apply }, new RelayLogFolder(folder), buildReplay([Readable.from("a"), endless])),
+  ).rejects.toThrow("duplicate key");
   expect(endless.destroyed).toBe(true);
 });
 

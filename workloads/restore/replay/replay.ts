@@ -2,11 +2,7 @@
  * Replays the archive on top of a backup, up to the plan's target. The next batch of binary logs is
  * downloaded while one is applied, so the volume needs space for two in addition to the data.
  */
-import { createWriteStream } from "node:fs";
-import { stat, truncate } from "node:fs/promises";
 import { availableParallelism } from "node:os";
-import { join } from "node:path";
-import { pipeline } from "node:stream/promises";
 import type { ArchiveSegment } from "../../../api/wire/archive";
 import {
   parseGtidSet,
@@ -23,6 +19,7 @@ import { readMysqldBinaryVersion, type JobMysqldConfig } from "../../job/mysqld"
 import type { ByteRateLimiter } from "../../job/rateLimiter";
 import { BinlogApplier, type BinlogApplierOptions } from "./applier";
 import type { PointInTimeRecoveryPlan } from "./plan";
+import type { RelayLogFolder } from "./relayLogFolder";
 import { buildReplaySizeOptions, getSkippedKeyBytes } from "./sizing";
 import { SkipCheckingApplier } from "./skip/checkingApplier";
 import type { StoredBinlogArchive } from "../../repository/archive/storedArchive";
@@ -105,19 +102,18 @@ export async function replayOptionRuns(
   filter: BatchApplier = applier,
 ): Promise<void> {
   const { plan, mysqld, dependencies } = context;
-  const { relayLogFolder } = applier;
+  const { logs } = applier;
   const totalBytes = plan.segments.reduce((sum, { bytes }) => sum + bytes, 0);
   dependencies.progress.startPhase("replaying", totalBytes);
   if ((plan.segments[0]?.dataOptions ?? plan.base.manifest.dataOptions) === undefined)
     dependencies.progress.warn?.(UNRECORDED_OPTIONS_WARNING);
   const runs = splitIntoOptionRuns(plan, context.assumedOptions);
-  const checking =
-    plan.skippedGtids.size > 0 ? await addSkipCheck(filter, relayLogFolder, context) : undefined;
+  const checking = plan.skippedGtids.size > 0 ? await addSkipCheck(filter, logs, context) : undefined;
   let appliedBytes = 0;
   for (const [index, { options, segments }] of runs.entries()) {
     if (index > 0) await applier.restart(mysqld, buildApplierInput(datadir, options));
     const part = { ...plan, segments, stopOffset: index === runs.length - 1 ? plan.stopOffset : undefined };
-    await replayBatches(checking ?? filter, relayLogFolder, { ...context, plan: part }, appliedBytes);
+    await replayBatches(checking ?? filter, logs, { ...context, plan: part }, appliedBytes);
     appliedBytes += segments.reduce((sum, { bytes }) => sum + bytes, 0);
   }
   reportFindings(checking?.listFindings() ?? [], context.request ?? {}, dependencies.progress);
@@ -125,7 +121,7 @@ export async function replayOptionRuns(
 
 async function addSkipCheck(
   applier: BatchApplier,
-  folder: string,
+  folder: RelayLogFolder,
   context: BinlogReplayOptions,
 ): Promise<SkipCheckingApplier> {
   const { plan, request = {}, dependencies } = context;
@@ -165,7 +161,7 @@ interface DownloadedBatch {
 /** No download is in progress when this returns or throws. */
 export async function replayBatches(
   applier: Pick<BinlogApplier, "apply">,
-  folder: string,
+  folder: RelayLogFolder,
   context: Omit<BinlogReplayOptions, "mysqld">,
   earlierBytes = 0,
 ): Promise<void> {
@@ -194,7 +190,7 @@ export async function replayBatches(
 }
 
 async function downloadBatch(
-  folder: string,
+  folder: RelayLogFolder,
   from: number,
   context: Omit<BinlogReplayOptions, "mysqld">,
 ): Promise<DownloadedBatch> {
@@ -202,7 +198,7 @@ async function downloadBatch(
   const files: string[] = [];
   for (let [at, unpacked] = [from, 0]; at < plan.segments.length && unpacked < batchBytes; at += 1) {
     const name = `segment.${at}`;
-    unpacked += await downloadSegment(join(folder, name), at, context);
+    unpacked += await downloadSegment(folder, name, at, context);
     files.push(name);
   }
   return { segments: plan.segments.slice(from, from + files.length), files };
@@ -219,18 +215,20 @@ function collectTargetGtids(
 
 /** @returns the size of the written file */
 async function downloadSegment(
-  file: string,
+  folder: RelayLogFolder,
+  name: string,
   at: number,
   { plan, archive, dependencies, throttle }: Omit<BinlogReplayOptions, "mysqld">,
 ): Promise<number> {
   const segment = plan.segments[at] as ArchiveSegment;
+  const length = at === plan.segments.length - 1 ? plan.stopOffset : undefined;
+  let bytes: number;
   try {
-    await pipeline(archive.openSegment(segment), createWriteStream(file), { signal: dependencies.signal });
+    bytes = await folder.write(name, archive.openSegment(segment), { signal: dependencies.signal, length });
   } catch (error) {
     dependencies.signal.throwIfAborted();
     throw translateDiskError(error) ?? (await archive.explainReadError(segment, error));
   }
   await throttle(segment.bytes);
-  if (at === plan.segments.length - 1 && plan.stopOffset !== undefined) await truncate(file, plan.stopOffset);
-  return (await stat(file)).size;
+  return bytes;
 }

@@ -1,7 +1,4 @@
 /** Applies only the selected tables' changes, on a server that lacks the files of the other tables (ADR 0163). */
-import { createReadStream } from "node:fs";
-import { rm } from "node:fs/promises";
-import { join } from "node:path";
 import { formatGtidSet, parseGtidSet, subtractGtidSet, type GtidSet } from "../../../api/mysql/gtid";
 import { quoteQualifiedName } from "../../../api/mysql/quote";
 import { formatTableName } from "../../../api/mysql/tableName";
@@ -13,8 +10,6 @@ import { FOREIGN_KEYS_QUERY, ForeignKeyGraph, parseForeignKeyLink } from "./fore
 import { SelectiveLogRewriter } from "./rewrite";
 import { FullRestoreNeededError, type SelectiveScope } from "./scope";
 import { StatementSelector } from "./statements";
-
-const READ_BYTES = 2 ** 20;
 
 interface SelectiveApplierOptions {
   readonly scope: SelectiveScope;
@@ -67,14 +62,14 @@ export class SelectiveApplier {
     onProgress: (applied: number) => void,
   ): Promise<void> {
     const { applier, rewriter, signal } = this;
-    const locate = (file: string): string => join(applier.relayLogFolder, file);
+    const { logs } = applier;
     const rewritten = files.map((file) => `${file}.selected`);
     for (const file of files) {
-      const read = () => createReadStream(locate(file), { highWaterMark: READ_BYTES, signal });
-      await rewriter.rewrite(read, locate(`${file}.selected`)).catch((error: unknown) => {
+      const read = () => logs.read(file, signal);
+      await rewriter.rewrite(read, logs, `${file}.selected`).catch((error: unknown) => {
         throw translateDiskError(error) ?? error;
       });
-      await rm(locate(file));
+      await logs.remove(file);
     }
     const missing = subtractGtidSet(gtids, rewriter.executedGtids);
     if (missing.size > 0) throw new Error(`the binary logs do not contain ${formatGtidSet(missing)}`);
@@ -83,7 +78,7 @@ export class SelectiveApplier {
       return applier.apply(rewritten, assigned, onProgress).catch((cause: unknown) => {
         throw explainServerFailure(cause);
       });
-    for (const file of rewritten) await rm(locate(file));
+    for (const file of rewritten) await logs.remove(file);
     onProgress(1);
   }
 }

@@ -14,6 +14,7 @@ import {
   type TransactionVisitor,
 } from "../../../lib/binlogSearch/visit";
 import { verifyEventChecksums } from "../../binlog/checksums";
+import type { RelayLogFolder } from "../replay/relayLogFolder";
 import type { ForeignKeyGraph } from "./foreignKeys";
 import { GtidRenumberer } from "./gtids";
 import { copyEvent, RelayLogWriter } from "./relayLog";
@@ -49,9 +50,9 @@ export class SelectiveLogRewriter {
   }
 
   /** @throws FullRestoreNeededError, or Error if the log is damaged */
-  async rewrite(read: () => AsyncIterable<Buffer>, path: string): Promise<void> {
+  async rewrite(read: () => AsyncIterable<Buffer>, folder: RelayLogFolder, name: string): Promise<void> {
     const description = await verifyEventChecksums(read());
-    const output = new RelayLogWriter(path, description);
+    const output = new RelayLogWriter(folder, name, description);
     const added: string[] = [];
     const visit = ({ gtid }: TransactionHeader, event: Buffer): TransactionVisitor | undefined => {
       this.renumberer.observe(event);

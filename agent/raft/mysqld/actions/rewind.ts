@@ -8,7 +8,7 @@
 import { join } from "node:path";
 import { formatGtidSet, parseGtidSet, subtractGtidSet } from "../../../../api/mysql/gtid";
 import { truncateBinlogTail } from "../../../binlog/truncateTail";
-import type { BinlogKeyLookup } from "../../../binlog/encrypted";
+import type { BinlogKeyLookup } from "../../../../lib/keyring/encryptedLog";
 import { findErrantTail, type BinlogTail } from "../../../binlog/tail";
 import {
   assertDataDirectoryPresent,

@@ -20,7 +20,7 @@ import {
   type TransactionsToDiscard,
 } from "../../../binlog/discarded";
 import { readGtidsFromLogs, locateTransactions } from "../../../binlog/locate";
-import type { BinlogKeyLookup } from "../../../binlog/encrypted";
+import type { BinlogKeyLookup } from "../../../../lib/keyring/encryptedLog";
 import type { ElectedLeaderInfo } from "../../core/types";
 import { readSavedServerUuid } from "../../../mysqld/lifecycle/boot";
 import type { ReplicaGtidSets } from "../../../mysqld/options";

@@ -1,13 +1,11 @@
 /** Checks each batch of binary logs for conflicts with skipped transactions before it is applied. */
-import { createReadStream, createWriteStream } from "node:fs";
-import { join } from "node:path";
-import { pipeline } from "node:stream/promises";
 import { EMPTY_GTID_SET, unionGtidSets, type GtidSet } from "../../../../api/mysql/gtid";
 import { visitBinlog } from "../../../../lib/binlogSearch/visit";
 import { getErrorMessage } from "../../../../utils/errorMessage";
 import { scanBinlogSegment } from "../../../binlog/transactions";
 import type { DataFinding } from "../../../job/differences";
 import type { BinlogApplier } from "../applier";
+import type { RelayLogFolder } from "../relayLogFolder";
 import { SkipConflictDetector, type SkipCheckOptions } from "./conflicts";
 import { describeAcceptedConflicts, describeConflictError, describeUncheckedTables } from "./messages";
 import { createReplayedSchema } from "./schema";
@@ -18,7 +16,7 @@ const DEPENDENT_TRANSACTION_ADVICE =
 export interface SkipCheckingOptions extends SkipCheckOptions {
   readonly acceptsConflicts: boolean;
   /** The folder that holds the files of each batch. */
-  readonly folder: string;
+  readonly folder: RelayLogFolder;
   readonly signal: AbortSignal;
 }
 
@@ -75,7 +73,7 @@ export class SkipCheckingApplier {
     const isReached = (transaction: { readonly gtid: string }): boolean => transaction.gtid === gtid;
     const { stopOffset = 0 } = await scanBinlogSegment(this.read(file), isReached);
     const copy = `${file}.start`;
-    await pipeline(this.read(file, stopOffset), createWriteStream(join(this.options.folder, copy)));
+    await this.options.folder.write(copy, this.read(file, stopOffset), { signal: this.options.signal });
     this.checkedFiles.push(copy);
     let gtids = EMPTY_GTID_SET;
     for (const checked of this.checkedFiles)
@@ -95,6 +93,6 @@ export class SkipCheckingApplier {
 
   private read(file: string, bytes = Infinity): AsyncIterable<Buffer> {
     const { folder, signal } = this.options;
-    return createReadStream(join(folder, file), { end: bytes - 1, signal });
+    return folder.read(file, signal, bytes);
   }
 }

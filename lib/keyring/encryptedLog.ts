@@ -61,12 +61,11 @@ function createCipherFromPassword(password: Buffer): BinlogCipher {
   };
 }
 
-/** Creates the header and cipher for a new log that uses the same master key as an existing log. */
+/** Creates the header and cipher for a new log under the named master key. @throws Error if that key is missing. */
 export function createEncryptedLog(
-  existingHeader: Buffer,
+  keyName: string,
   keys: BinlogKeyLookup,
 ): { readonly header: Buffer; readonly encrypt: BinlogCipher } {
-  const { keyName } = parseEncryptionHeader(existingHeader);
   const key = keys(keyName);
   if (key === undefined) throw new Error(`the keyring does not contain key ${keyName}`);
   const [password, iv] = [randomBytes(PASSWORD_BYTES), randomBytes(BLOCK_BYTES)];
