@@ -53,9 +53,10 @@ export class SharedCluster {
   behind: LoopbackInstance | undefined;
   /** Set if a fault has hit the whole cluster instead of one history. */
   failure: string | undefined;
+  /** Where the `backup` event has stored its backup. */
+  backupPath = "";
   private readonly namespaces = new Map<string, NamespaceAccess>();
   private applierBlocker: Connection | undefined;
-  private backupPath = "";
   private markerCount = 0;
   private runningSync: Promise<void> = Promise.resolve();
   private nextSync: Promise<void> | undefined;
