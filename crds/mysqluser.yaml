@@ -332,13 +332,7 @@ spec:
                   type: array
                   maxItems: 32
                   x-kubernetes-list-type: atomic
-                  description: Grants that take effect when their table exists.
-                  items: { type: string, maxLength: 1024 }
-                delayedRevocations:
-                  type: array
-                  maxItems: 32
-                  x-kubernetes-list-type: atomic
-                  description: Privileges that are revoked as soon as the grants that may replace them have succeeded.
+                  description: Grants that give no access yet, because their table does not exist.
                   items: { type: string, maxLength: 1024 }
                 keptDefiners:
                   type: array

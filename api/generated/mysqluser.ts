@@ -112,10 +112,8 @@ export interface MySQLUserStatus {
   readonly counterpart?: string;
   /** Hosts for which the account exists. */
   readonly hosts?: readonly string[];
-  /** Grants that take effect when their table exists. */
+  /** Grants that give no access yet, because their table does not exist. */
   readonly waitingGrants?: readonly string[];
-  /** Privileges that are revoked as soon as the grants that may replace them have succeeded. */
-  readonly delayedRevocations?: readonly string[];
   /** Views, routines, triggers and events for which a removed account is kept as their definer. */
   readonly keptDefiners?: readonly string[];
   /** Views, routines, triggers and events that the account defines and lacks the privileges to run. */

@@ -57,6 +57,7 @@ export const EVENT_TYPE_BY_REASON = {
   // Accounts and databases.
   Dropped: "Normal",
   Locked: "Normal",
+  GrantsWaiting: "Warning",
   DefinerKept: "Warning",
   ObjectsBroken: "Warning",
   // One-off actions: backups, restores, operations and scheduled runs.

@@ -44,22 +44,56 @@ export function hostIncludes(wide: string, narrow: string): boolean {
   return !narrow.includes("/") && likePatternIncludes(wide, narrow);
 }
 
-/**
- * Whether MySQL prefers an account with the host `wide` for the clients of `narrow`. It tries CIDR notation first,
- * then netmask notation and then wildcards, whatever their width.
- */
-export function hostShadows(wide: string, narrow: string): boolean {
-  const rank = (host: string): number =>
-    [/^[\d.]+$/, /\/\d+$/, /\//, /^/].findIndex((form) => form.test(host));
-  return rank(wide) < rank(narrow) && hostIncludes(wide, narrow);
+/** Whether a client could match both hosts. Of a pattern, only the text before the first wildcard counts. */
+export function hostsMayOverlap(a: string, b: string): boolean {
+  // A network can be compared only with whole bytes.
+  const rest = [a, b].some((host) => host.includes("/")) ? /\d*[%_].*/ : /[%_].*/;
+  const [wideA, wideB] = [a.replace(rest, "%"), b.replace(rest, "%")];
+  return hostIncludes(wideA, wideB) || hostIncludes(wideB, wideA);
 }
 
-/** Reads 10.1.2.3, 10.1.%, 10.1.0.0/16 and 10.1.0.0/255.255.0.0. */
+/** Whether MySQL could choose the account with the host `first` for a client of `second`. */
+export function hostMayShadow(first: string, second: string): boolean {
+  const [a, b] = [rankHost(first), rankHost(second)];
+  return (a.notation - b.notation || b.length - a.length) <= 0 && hostsMayOverlap(first, second);
+}
+
+/**
+ * MySQL tries addresses, then CIDR notation, then netmask notation and then patterns, whatever their width. Within a
+ * notation, the longest prefix comes first.
+ */
+function rankHost(host: string): { readonly notation: number; readonly length: number } {
+  const notation = [/^[\d.]+$/, /\/\d+$/, /\//, /^/].findIndex((form) => form.test(host));
+  if (notation < 3) return { notation, length: parseIpv4Network(host)?.bits ?? 0 };
+  const wildcardAt = host.search(/[%_]/);
+  return { notation, length: host === "%" ? -1 : wildcardAt < 0 ? Number.MAX_SAFE_INTEGER : wildcardAt };
+}
+
+/** Returns the host in CIDR notation, if that matches exactly the same clients. */
+export function formatCidrHost(host: string): string | undefined {
+  const network = parseIpv4Network(host);
+  return network && `${network.net}/${network.bits}`;
+}
+
+const toNumber = (address: string): number =>
+  address.split(".").reduce((sum, byte) => sum * 256 + Number(byte), 0);
+
+/**
+ * Reads 10.1.2.3, 10.1.%, 10.1.0.0/16 and 10.1.0.0/255.255.0.0. A typo such as 10.1.0.5/16 matches no client in MySQL,
+ * so it must not pass for a network.
+ */
 function parseIpv4Network(host: string): { readonly net: string; readonly bits: number } | undefined {
   const bytes = /^((?:\d+\.){1,3})%(?:\.%)*$/.exec(host)?.[1]?.split(".").slice(0, -1);
-  const [net = "", mask = "32"] = bytes
+  if (bytes && host.split(".").length > 4) return undefined;
+  const [net = "", mask = "32", surplus] = bytes
     ? [[...bytes, 0, 0, 0].slice(0, 4).join("."), String(8 * bytes.length)]
     : host.split("/");
   const bits = parseMaskBits(mask);
-  return isIP(net) === 4 && bits >= 0 && bits <= 32 ? { net, bits } : undefined;
+  return surplus === undefined && isNetwork(net, mask) ? { net, bits } : undefined;
+}
+
+function isNetwork(net: string, mask: string): boolean {
+  const size = 2 ** (32 - parseMaskBits(mask));
+  const isPrefix = isIP(mask) === 4 ? toNumber(mask) === 2 ** 32 - size : /^\d+$/.test(mask);
+  return isPrefix && size >= 1 && isIP(net) === 4 && toNumber(net) > 0 && toNumber(net) % size === 0;
 }

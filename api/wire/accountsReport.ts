@@ -40,8 +40,6 @@ const DECLARED_STATE = objectSchema({
   hosts: maybe(boundedList),
   /** For a user: the grants whose table does not exist yet, such as "SELECT on app.orders". */
   waitingGrants: maybe(boundedList),
-  /** For a user: the revocations that wait for a grant to succeed, such as "INSERT on app.*". */
-  delayedRevocations: maybe(boundedList),
   /**
    * For a user: the objects whose definer is one of its accounts that is no longer declared, such as
    * "trigger app.audit (migrator@%)". The agent drops such an account when it defines nothing.

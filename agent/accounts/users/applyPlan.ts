@@ -1,5 +1,5 @@
-/** Runs the statements of one resource, and decides what a failed statement holds up. */
-import { getScopeDatabase, ACCOUNT_DATABASES, GLOBAL_SCOPE } from "../../../api/mysql/scopes";
+/** Runs the statements of one resource. No failed statement holds up a revocation, a lock or a drop (docs/adr/0117). */
+import { getScopeDatabase, ACCOUNT_DATABASES } from "../../../api/mysql/scopes";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import {
   ER_LOCK_WAIT_TIMEOUT,
@@ -30,7 +30,6 @@ export interface PlanFailure {
   readonly blocked?: BlockedChange;
   /** The grants whose table does not exist. */
   readonly waitingGrants: readonly PrivilegeChange[];
-  readonly delayedRevocations: readonly PrivilegeChange[];
 }
 
 export interface BlockedChange {
@@ -38,16 +37,11 @@ export interface BlockedChange {
   /** The databases in which the statement takes locks. */
   readonly databases: readonly string[];
   readonly holder: LockHolder | undefined;
+  readonly isWithdrawal: boolean;
 }
 
 export const listStatements = ({ sql, followUpSql }: DeclaredStateChange): string[] =>
   followUpSql === undefined ? [sql] : [sql, followUpSql];
-
-/** A role or a global grant may replace any privilege. Any other grant replaces only those in its database. */
-const mayReplace = (grant: PrivilegeChange, revocation: PrivilegeChange): boolean =>
-  grant.scope === GLOBAL_SCOPE ||
-  grant.scope === revocation.scope ||
-  (getScopeDatabase(grant.scope) ?? false) === getScopeDatabase(revocation.scope);
 
 /**
  * `onWithdrawn` is called once the withdrawal of access has been recorded for the other members. Returns undefined
@@ -60,15 +54,12 @@ export async function applyPlan(
   { limitMs, onWithdrawn }: { readonly limitMs: number; readonly onWithdrawn: () => Promise<void> },
 ): Promise<PlanFailure | undefined> {
   const failed: FailedChange[] = [];
-  const delayedRevocations: PrivilegeChange[] = [];
   /** Whether each withdrawal that was begun has succeeded. */
   const withdrawals = new Map<DeclaredStateChange, boolean>();
-  for (const change of plan.changes) {
-    const { revokes, withdraws } = change;
-    if (failed.some((earlier) => dependsOn(change, earlier.change, plan))) {
-      if (revokes) delayedRevocations.push(revokes);
-      continue;
-    }
+  const changes = [...plan.changes];
+  for (const change of changes) {
+    if (failed.some((earlier) => dependsOn(change, earlier.change, plan))) continue;
+    const withdraws = findWithdrawal(change, failed);
     try {
       if (withdraws) await beginWithdrawals(session, [withdraws]).then(() => withdrawals.set(change, false));
       await session.batch(listStatements(change), limitMs);
@@ -76,29 +67,31 @@ export async function applyPlan(
     } catch (error) {
       if (!isStatementRejected(error)) throw error;
       failed.push(...(await classifyFailure(session, plan, { change, error })));
+      if (change.fallback) changes.push(change.fallback);
     }
   }
   if ([...withdrawals.values()].includes(true)) await completeWithdrawals(session).then(onWithdrawn);
   else if (withdrawals.size > 0) await abandonWithdrawals(session);
   if (failed.length === 0) return undefined;
+  const blocked = failed.flatMap((one) => one.blocked ?? []);
   return {
     rejection: failed.find((one) => one.rejection)?.rejection,
-    blocked: failed.find((one) => one.blocked)?.blocked,
+    blocked: blocked.find((one) => one.isWithdrawal) ?? blocked[0],
     waitingGrants: failed.flatMap((one) => one.waitingGrant ?? []),
-    delayedRevocations,
   };
 }
 
 /** The statements for a database build on each other, as do those for a password. */
-function dependsOn(
+const dependsOn = (change: DeclaredStateChange, earlier: DeclaredStateChange, plan: KeyedPlan): boolean =>
+  plan.isDatabase === true || (change.setsPassword === true && earlier.setsPassword === true);
+
+/** A grant that waits for its table replaces nothing that a session caches. */
+function findWithdrawal(
   change: DeclaredStateChange,
-  earlier: DeclaredStateChange,
-  { isDatabase }: KeyedPlan,
-): boolean {
-  if (isDatabase || (change.setsPassword && earlier.setsPassword)) return true;
-  return (
-    change.revokes !== undefined && earlier.grants !== undefined && mayReplace(earlier.grants, change.revokes)
-  );
+  failed: readonly FailedChange[],
+): DeclaredStateChange["withdraws"] {
+  const lacksGrant = failed.some((earlier) => earlier.change.grants && !earlier.waitingGrant);
+  return change.withdraws ?? (lacksGrant ? change.withdrawsIfGrantFails : undefined);
 }
 
 interface FailedChange extends Pick<PlanFailure, "rejection" | "blocked"> {
@@ -136,5 +129,5 @@ async function explainLockWait(
   const holder = await findLockHolder(session, databases);
   if (holder && holder.user === withdraws?.user)
     await killMysqlConnection((sql) => session.query(sql), holder.id);
-  return { description, databases, holder };
+  return { description, databases, holder, isWithdrawal: withdraws !== undefined };
 }

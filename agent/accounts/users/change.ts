@@ -1,6 +1,6 @@
 import type { WithdrawnAccount } from "../../mysqld/withdrawal/table";
 
-/** Privileges or a role, as a grant or a revocation changes them. */
+/** Privileges or a role, as a grant adds them. */
 export interface PrivilegeChange {
   /** The scope in GRANT syntax. A role has the global scope. */
   readonly scope: string;
@@ -19,7 +19,9 @@ export interface DeclaredStateChange {
   readonly withdraws?: WithdrawnAccount | undefined;
   /** The steps of a password change build on each other. */
   readonly setsPassword?: true;
+  /** Is attempted if `sql` fails. */
+  readonly fallback?: DeclaredStateChange | undefined;
   readonly grants?: PrivilegeChange;
-  /** Set on a revocation that may wait for a grant which replaces it. */
-  readonly revokes?: PrivilegeChange | undefined;
+  /** Set on a revocation that loses nothing, as long as the wider grant which replaces it succeeds. */
+  readonly withdrawsIfGrantFails?: WithdrawnAccount;
 }

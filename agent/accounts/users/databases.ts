@@ -130,7 +130,10 @@ function planCreation(desired: DesiredDatabase): DeclaredStateChange[] {
   return [create, ...(readOnly ? [setReadOnly(name, true)] : [])];
 }
 
-/** A read-only database must be made writable before any other change. */
+/**
+ * A read-only database must be made writable for any other change. One statement does both, so that a mistyped
+ * collation cannot leave it writable.
+ */
 function planUpdate(desired: DesiredDatabase, found: ExistingDatabase): DeclaredStateChange[] {
   const { name, charset, collation, readOnly, encrypted = false } = desired;
   const isOther = (desired: string | undefined, is: string): desired is string =>
@@ -142,9 +145,10 @@ function planUpdate(desired: DesiredDatabase, found: ExistingDatabase): Declared
   ];
   if (defaults.length === 0) return readOnly === found.readOnly ? [] : [setReadOnly(name, readOnly)];
   const description = `defaults of database ${name} set`;
+  const clauses = [...(found.readOnly || readOnly ? ["READ ONLY = 0"] : []), ...defaults];
   return [
-    ...(found.readOnly ? [setReadOnly(name, false)] : []),
-    { sql: `ALTER DATABASE ${quoteIdentifier(name)} ${defaults.join(" ")}`, description },
+    ...(readOnly && !found.readOnly ? [setReadOnly(name, true)] : []),
+    { sql: `ALTER DATABASE ${quoteIdentifier(name)} ${clauses.join(" ")}`, description },
     ...(readOnly ? [setReadOnly(name, true)] : []),
   ];
 }

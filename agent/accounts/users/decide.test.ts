@@ -1,9 +1,10 @@
 import { expect, test } from "vitest";
+import { quoteAccount } from "../../../api/mysql/quote";
 import type { DesiredUser } from "../../../api/wire/users";
+import { applyPlan } from "./applyPlan";
 import { planUserChanges, type UserPlanContext } from "./decide";
 import { buildDesiredAccounts } from "./desiredAccounts";
 import type { ExistingMysqlAccount } from "./mysqlAccounts";
-import { buildDeclaredResourceState } from "./report";
 
 const USER: DesiredUser = {
   owner: "retail/api",
@@ -19,28 +20,39 @@ const USER: DesiredUser = {
   locked: false,
 };
 
+const buildAccounts = (
+  user: Partial<DesiredUser>,
+  state: Partial<ExistingMysqlAccount> = {},
+): ExistingMysqlAccount[] =>
+  buildDesiredAccounts({ ...USER, ...user }, { partialRevokes: false }).map((account) => ({
+    ...account,
+    owner: USER.owner,
+    routines: [],
+    compromisedHashes: [],
+    grantees: [],
+    ...state,
+  }));
+
+interface Situation extends Pick<UserPlanContext, "closedAccounts" | "definers"> {
+  readonly isClosed?: boolean;
+  readonly namesakes?: readonly ExistingMysqlAccount[];
+}
+
 /** Plans the change of an account that was declared as `before`. */
 function planEdit(
   before: Partial<DesiredUser>,
   after: Partial<DesiredUser>,
-  { isClosed = false, closedAccounts }: { isClosed?: boolean } & Pick<UserPlanContext, "closedAccounts"> = {},
+  { isClosed = false, namesakes = [], ...context }: Situation = {},
 ) {
-  const account: ExistingMysqlAccount = {
-    ...buildDesiredAccounts({ ...USER, ...before }, { partialRevokes: false })[0],
-    owner: USER.owner,
-    isClosed,
-    routines: [],
-    compromisedHashes: [],
-    grantees: [],
-  };
+  const accounts = [...buildAccounts(before, { isClosed }), ...namesakes];
   return planUserChanges(
     { ...USER, ...after },
     {
       partialRevokes: false,
-      accounts: new Map([["'api'@'%'", account]]),
+      accounts: new Map(accounts.map((one) => [quoteAccount(one.user, one.host), one])),
       owners: new Set([USER.owner]),
       checkReservedName: () => undefined,
-      closedAccounts,
+      ...context,
     },
   );
 }
@@ -59,11 +71,91 @@ test("a stricter requirement or a compromise ends sessions, unless the account w
   expect(listWithdrawals(true)).toEqual([undefined, undefined]);
 });
 
-test("a closed role is revoked, and delays the other revocations as a missing role does", () => {
+const READ_APP = { grants: [{ scope: "app.*", privileges: ["SELECT"] }] };
+
+test("a closed role is revoked, and delays no other revocation", () => {
   const roles = ["gone"];
-  const plan = planEdit({ roles }, { roles, grants: [] }, { closedAccounts: new Set(["'gone'@'%'"]) });
-  expect(plan.changes.map(({ sql }) => sql)).toEqual(["REVOKE 'gone'@'%' FROM 'api'@'%'"]);
-  expect(
-    buildDeclaredResourceState({ ...plan, changes: [] }, { failure: undefined, isFinal: true }),
-  ).toMatchObject({ state: "refused", delayedRevocations: ["INSERT on *.*"] });
+  const plan = planEdit(
+    { ...READ_APP, roles },
+    { roles, grants: [] },
+    { closedAccounts: new Set(["'gone'@'%'"]) },
+  );
+  expect(plan.changes.map(({ sql }) => sql)).toEqual([
+    "REVOKE SELECT ON `app`.* FROM 'api'@'%'",
+    "REVOKE 'gone'@'%' FROM 'api'@'%'",
+  ]);
+  expect(plan.problem).toContain("The role gone has been dropped");
+});
+
+const REVOKE = "REVOKE SELECT ON `app`.* FROM 'api'@'%'";
+
+test.each<[string, Partial<DesiredUser>, number, string]>([
+  ["a missing table", { grants: [{ scope: "app.ordres", privileges: ["SELECT"] }] }, 1146, REVOKE],
+  ["a locked table", { grants: [{ scope: "app.orders", privileges: ["SELECT"] }] }, 1205, REVOKE],
+  ["a missing role", { grants: [], roles: ["typo"] }, 3523, REVOKE],
+  ["an unknown global privilege", { grants: [{ scope: "*.*", privileges: ["SELEKT"] }] }, 1149, REVOKE],
+  ["a rejected wider grant", { grants: [{ scope: "*.*", privileges: ["SELECT"] }] }, 1149, REVOKE],
+  ["a rejected drop", { present: false }, 3628, "ALTER USER IF EXISTS 'api'@'%' ACCOUNT LOCK"],
+])("access is withdrawn and sessions are ended despite %s", async (_, edit, errno, expected) => {
+  const statements: string[] = [];
+  const batch = (all: readonly string[]) => {
+    if (/^(GRANT|DROP)/.test(all[0] ?? ""))
+      return Promise.reject(Object.assign(new Error("rejected"), { errno, sqlState: "HY000" }));
+    statements.push(...all);
+    return Promise.resolve([]);
+  };
+  const failure = await applyPlan(
+    { batch, query: () => Promise.resolve([]) },
+    { ...planEdit(READ_APP, edit), key: "user" },
+    { limitMs: 1, onWithdrawn: () => Promise.resolve(void statements.push("end sessions")) },
+  );
+  expect(statements).toEqual([expected, "end sessions"]);
+  expect(failure).toBeDefined();
+});
+
+const WIDE = "172.16.0.0/12";
+const DEFINER = { definers: new Map([[`api@${WIDE}`, "1"]]) };
+const listAccountChanges = ({ changes }: ReturnType<typeof planEdit>): string[] =>
+  changes.map(({ description }) => description).filter((text) => / (created|closed|dropped)$/.test(text));
+
+test.each<[string, string[], RegExp | undefined]>([
+  ["172.20.%", ["172.20.0.0/16"], undefined],
+  ["172.20.0.0/255.255.0.0", ["172.20.0.0/16"], undefined],
+  ["172.20.0.0/16", [], undefined],
+  ["10.%", [], undefined],
+  ["172.0.0.5/8", [], undefined],
+  ["172.2_.%", [], /^Clients of 172.2_.% may be refused, .* CIDR notation/],
+])("a definer whose host is replaced by %s is closed", (host, substitutes, problem) => {
+  const plan = planEdit({ hosts: [WIDE] }, { hosts: [host] }, DEFINER);
+  expect(listAccountChanges(plan)).toEqual([
+    ...[host, ...substitutes].map((one) => `'api'@'${one}' created`),
+    `'api'@'${WIDE}' closed`,
+  ]);
+  expect(plan.problem).toEqual(problem && expect.stringMatching(problem));
+});
+
+test("the substitute in CIDR notation is dropped together with the closed account", () => {
+  const plan = planEdit({ hosts: [WIDE, "172.20.%", "172.20.0.0/16"] }, { hosts: ["172.20.%"] });
+  expect(listAccountChanges(plan)).toEqual([`'api'@'${WIDE}' dropped`, "'api'@'172.20.0.0/16' dropped"]);
+});
+
+test("a new resource takes over a closed namesake whose privileges its clients would get", () => {
+  const namesakes = buildAccounts(READ_APP, { owner: "retail/former", isClosed: true, locked: true });
+  const spec = { hosts: ["10.%"], grants: [] };
+  const plan = planEdit(spec, spec, { namesakes, definers: new Map([["api@%", "1"]]) });
+  expect(plan.changes.map(({ sql }) => sql)).toContain(REVOKE);
+  expect(plan.problem).toBeUndefined();
+});
+
+test.each<[string, Partial<DesiredUser>, string, string | undefined]>([
+  ["has more privileges", { grants: [] }, "%", "shares its privileges on app.* with the clients of 10.%"],
+  ["is left out of an adoption", { ...READ_APP, adopt: true }, "%", "can still log in"],
+  ["adds nothing", READ_APP, "%", undefined],
+  ["has other clients", { grants: [], adopt: true }, "localhost", undefined],
+])("a namesake made with SQL that %s is left alone", (_, edit, host, problem) => {
+  const namesakes = buildAccounts({ ...READ_APP, hosts: [host] }, { owner: undefined });
+  const spec = { ...edit, hosts: ["10.%"] };
+  const plan = planEdit(spec, spec, { namesakes });
+  expect(plan.changes).toEqual([]);
+  expect(plan.problem).toEqual(problem && expect.stringContaining(problem));
 });

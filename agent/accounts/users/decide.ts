@@ -1,4 +1,5 @@
 /** Plans the changes for one declared user. */
+import { hostIncludes, hostsMayOverlap } from "../../../api/mysql/accountHosts";
 import { quoteAccount } from "../../../api/mysql/quote";
 import type { AccountHandover, DesiredLogin, DesiredUser } from "../../../api/wire/users";
 import { matchesPasswordHash } from "../../../api/mysql/passwordHash";
@@ -7,20 +8,15 @@ import type { DeclaredResourcePlan } from "./resourcePlan";
 import { planAccountUpdate, planAccountCreation, planCompromise, planPasswordChanges } from "./changes";
 import { type MysqlAccountState, type ExistingMysqlAccount } from "./mysqlAccounts";
 import { normaliseAccountHosts, buildDesiredAccounts, type DesiredAccountContext } from "./desiredAccounts";
+import { describeNamesake, describeShadowedHosts, listSubstituteHosts } from "./overlappingHosts";
 import { isOwnedBy } from "./ownership";
-import { describeRole } from "./privilegeChanges";
 import {
   applyBinlogAccess,
   buildStreamingAccount,
   needsStreamingAccounts,
   quoteStreamingAccount,
 } from "./streamingAccounts";
-import {
-  describeOpenDefiner,
-  planAccountDrop,
-  planKeptDefiner,
-  planKeptStreamingAccount,
-} from "./surplusAccounts";
+import { planAccountDrop, planKeptDefiner, planKeptStreamingAccount } from "./surplusAccounts";
 
 export interface UserPlanContext extends DesiredAccountContext {
   readonly accounts: ReadonlyMap<string, ExistingMysqlAccount>;
@@ -53,7 +49,10 @@ export function planUserChanges(user: DesiredUser, context: UserPlanContext): De
   return { ...locked, problem };
 }
 
-/** A closed account would otherwise have been dropped, so it is free for a new resource in its namespace. */
+/**
+ * A closed account would otherwise have been dropped, so it is free for a new resource in its namespace. That
+ * resource must take it if they may share clients, which would otherwise get its database privileges.
+ */
 const isOwnAccount = (
   account: ExistingMysqlAccount,
   user: DesiredUser,
@@ -63,7 +62,7 @@ const isOwnAccount = (
   (account.isClosed === true &&
     user.hashes.length > 0 &&
     isSameNamespace(account.owner, user.owner) &&
-    normaliseAccountHosts(user).includes(account.host));
+    normaliseAccountHosts(user).some((host) => hostsMayOverlap(host, account.host)));
 
 const isSameNamespace = (owner: string | undefined, other: string): boolean =>
   owner?.split("/")[0] === other.split("/")[0];
@@ -83,49 +82,46 @@ function planPresentUser(
   const roles = user.roles.filter((role) => checkRole(role) === undefined);
   // An account that no resource declares, such as a retained one, may have this one as a role.
   const usesRoles = closedRoles.length > 0 || owned.some(({ grantees }) => grantees.length > 0);
+  const others = [...context.accounts.values()].filter(
+    (one) => one.user === user.name && !owned.includes(one),
+  );
+  const written = normaliseAccountHosts(user);
+  const closedHosts = [
+    ...owned.filter(
+      (one) => isDefiner(one, context) && !written.some((host) => hostIncludes(host, one.host)),
+    ),
+    ...others.filter(({ isClosed }) => isClosed),
+  ]
+    .map(({ host }) => host)
+    .filter((host) => !written.includes(host));
+  const hosts = [...written, ...listSubstituteHosts(written, closedHosts, others)];
   const declared = buildDesiredAccounts(
-    { ...user, roles },
+    { ...user, roles, hosts },
     usesRoles ? { ...context, roles: new Set([user.name]) } : context,
   ).map((one) => applyBinlogAccess(one, user, context.accounts.get(quoteAccount(one.user, one.host))));
   const mayCreate =
     user.hashes.length > 0 && (owned.length > 0 || !user.roles.some(context.checkReservedName));
   const desired = mayCreate ? declared : keepExistingLogins(declared, owned, { ...user, ...context });
   const plans = desired.map((account) => planAccount(account, user, context));
-  const hosts = normaliseAccountHosts(user);
   const surplus = owned.filter(({ host }) => !hosts.includes(host));
   const removals = planRemovals(user, { surplus, desired, owned }, context);
   const why = [
     ...user.roles.flatMap((role) => checkRole(role) ?? []),
     ...plans.flatMap((one) => one.problem ?? []),
-    ...removals.definers.flatMap(({ account, isKept }) =>
-      isKept && account.user === user.name ? describeOpenDefiner(account, hosts) : [],
-    ),
+    ...describeShadowedHosts(user.name, hosts, closedHosts),
+    ...others.flatMap((other) => describeNamesake(other, desired, user)),
   ];
   const hasAllPasswords = mayCreate && desired.every((one) => hasPasswords(one, context));
   return {
     owner,
     ...removals,
-    ...delayRevocations([...plans.flatMap((one) => one.changes), ...removals.changes], closedRoles),
+    changes: [...plans.flatMap((one) => one.changes), ...removals.changes],
     ...(why.length > 0 && { problem: why.join(" ") }),
     shouldBeAbsent: false,
     hosts: listOpenHosts(owned),
     hasPasswords: hasAllPasswords,
     hasEndedSessions: hasAllPasswords && user.compromisedAt !== undefined,
     isLocked: user.locked && owned.every(({ locked }) => locked),
-  };
-}
-
-/** MySQL would grant a closed role, so the plan has to delay what the grant of a missing role delays by failing. */
-function delayRevocations(
-  changes: DeclaredResourcePlan["changes"],
-  closedRoles: readonly string[],
-): Pick<DeclaredResourcePlan, "changes" | "delayedRevocations"> {
-  if (closedRoles.length === 0) return { changes };
-  const closed = closedRoles.map((role) => describeRole(quoteAccount(role, "%")).text);
-  const delayed = changes.filter(({ revokes }) => revokes && !closed.includes(revokes.text));
-  return {
-    changes: changes.filter((change) => !delayed.includes(change)),
-    delayedRevocations: delayed.flatMap(({ revokes }) => revokes ?? []),
   };
 }
 
@@ -237,31 +233,40 @@ interface UserAccounts {
   readonly surplus: readonly ExistingMysqlAccount[];
 }
 
+const listStreamingAccounts = (
+  account: ExistingMysqlAccount,
+  context: UserPlanContext,
+): ExistingMysqlAccount[] =>
+  [context.listStreamingHashes && context.accounts.get(quoteStreamingAccount(account))].flatMap(
+    (one) => one ?? [],
+  );
+
+/** An account is also kept for the objects of its streaming account, which has it as a role. */
+const isDefiner = (account: ExistingMysqlAccount, context: UserPlanContext): boolean =>
+  [account, ...listStreamingAccounts(account, context)].some(({ user, host }) =>
+    context.definers?.has(`${user}@${host}`),
+  );
+
 function planRemovals(
   user: DesiredUser,
   { desired, owned, surplus }: UserAccounts,
   context: UserPlanContext,
 ): Required<Pick<DeclaredResourcePlan, "changes" | "definers">> {
-  const findStreaming = (account: ExistingMysqlAccount): ExistingMysqlAccount[] =>
-    [context.listStreamingHashes && context.accounts.get(quoteStreamingAccount(account))].flatMap(
-      (one) => one ?? [],
-    );
+  const findStreaming = (account: ExistingMysqlAccount) => listStreamingAccounts(account, context);
   const surplusStreaming = (needsStreamingAccounts(user) ? surplus : owned).flatMap(findStreaming);
   const definers = [...owned, ...owned.flatMap(findStreaming)].flatMap((account) => {
     const objectsDigest = context.definers?.get(`${account.user}@${account.host}`);
     const isKept = surplus.includes(account) || surplusStreaming.includes(account);
     return objectsDigest === undefined ? [] : [{ account, objectsDigest, isKept }];
   });
-  const isDefiner = (account: ExistingMysqlAccount): boolean =>
-    definers.some((one) => one.account === account);
   const changes = [
     ...surplusStreaming.flatMap((account) =>
-      isDefiner(account) ? planKeptStreamingAccount(account, user) : planAccountDrop(account),
+      definers.some((one) => one.account === account)
+        ? planKeptStreamingAccount(account, user)
+        : planAccountDrop(account),
     ),
     ...surplus.flatMap((account) =>
-      [account, ...findStreaming(account)].some(isDefiner)
-        ? planKeptDefiner(account, desired, user)
-        : planAccountDrop(account),
+      isDefiner(account, context) ? planKeptDefiner(account, desired, user) : planAccountDrop(account),
     ),
   ];
   return { changes, definers };

@@ -171,17 +171,13 @@ test.each<{
     sql: [],
   },
   {
-    name: "makes a read-only database writable while its defaults change",
+    name: "makes a read-only database writable only if its defaults can be changed",
     desired: { collation: "utf8mb4_bin", readOnly: true },
     existing: {
       databases: new Map([["shop", { ...existing, readOnly: true }]]),
       owners: new Map([["shop", "retail/shop"]]),
     },
-    sql: [
-      "ALTER DATABASE `shop` READ ONLY = 0",
-      "ALTER DATABASE `shop` COLLATE 'utf8mb4_bin'",
-      "ALTER DATABASE `shop` READ ONLY = 1",
-    ],
+    sql: ["ALTER DATABASE `shop` READ ONLY = 0 COLLATE 'utf8mb4_bin'", "ALTER DATABASE `shop` READ ONLY = 1"],
   },
   {
     name: "enables default encryption",

@@ -1,9 +1,8 @@
 /**
  * Plans the GRANT and REVOKE statements of one account. Grants come before revocations, so that an application is
- * not denied access in between.
+ * not denied access in between. The revocations follow whether or not the grants succeed.
  */
 import { isPlaceholderGrant } from "../../../api/mysql/globalGrants";
-import { isUnsafePrivilege, reachesSystemDatabases } from "../../../api/mysql/grantRules";
 import type { PrivilegesByScope } from "../../../api/mysql/overlappingGrants";
 import { GRANT_OPTION } from "../../../api/mysql/privilegeNames";
 import { quoteAccount } from "../../../api/mysql/quote";
@@ -56,12 +55,6 @@ const describePrivileges = (scope: string, names: readonly string[]): PrivilegeC
   text: `${names.join(", ")} on ${formatDeclaredScope(scope)}`,
 });
 
-/** `role` is quoted. */
-export const describeRole = (role: string): PrivilegeChange => ({
-  scope: GLOBAL_SCOPE,
-  text: `role ${role}`,
-});
-
 function planGrants(desired: MysqlAccountState, actual: AccountGrants): DeclaredStateChange[] {
   const account = quote(desired);
   const missing = subtractPrivileges(desired.privileges, actual.privileges).map(([scope, names]) => {
@@ -96,7 +89,7 @@ function planDynamicGrants(
 }
 
 /**
- * These never wait for a grant, and must precede REVOKE GRANT OPTION. MySQL 9.7.4 removes the option from dynamic
+ * These must precede REVOKE GRANT OPTION. MySQL 9.7.4 removes the option from dynamic
  * privileges only in its tables, and privileges that are revoked afterwards stay in effect.
  */
 function planDynamicRevocations(desired: MysqlAccountState, actual: AccountGrants): DeclaredStateChange[] {
@@ -130,12 +123,10 @@ function planRevocations(desired: MysqlAccountState, actual: AccountGrants): Dec
     const isLost = !names.every(
       (name) => isPlaceholderGrant(scope, name) || isGrantedElsewhere(desired, scope, name),
     );
-    // Nobody may keep a forbidden privilege by declaring a grant that fails.
-    const isForbidden = names.some(isUnsafePrivilege) || (desired.isTenant && reachesSystemDatabases(scope));
     return {
       ...revoke(scope, names),
       withdraws: isLost ? withGrantees(desired) : undefined,
-      revokes: isForbidden ? undefined : describePrivileges(scope, names),
+      withdrawsIfGrantFails: withGrantees(desired),
     };
   });
   // MySQL automatically grants privileges to the creator of a routine.
@@ -182,7 +173,7 @@ function planRoleGrants(desired: MysqlAccountState, actual: AccountGrants): Decl
       sql: `GRANT ${role} TO ${account}`,
       followUpSql: activate,
       description: `role ${role} granted to ${account}`,
-      grants: describeRole(role),
+      grants: { scope: GLOBAL_SCOPE, text: `role ${role}` },
     })),
   ];
 }
@@ -190,10 +181,7 @@ function planRoleGrants(desired: MysqlAccountState, actual: AccountGrants): Decl
 function planRoleRevocations(desired: MysqlAccountState, actual: AccountGrants): DeclaredStateChange[] {
   return [...actual.roles]
     .filter((role) => !desired.roles.has(role))
-    .map((role) => ({
-      ...planRoleRevocation(role, desired),
-      revokes: desired.isTenant ? undefined : describeRole(role),
-    }));
+    .map((role) => planRoleRevocation(role, desired));
 }
 
 /** `role` is quoted. */

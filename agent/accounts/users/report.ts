@@ -2,7 +2,6 @@
 import type { AccountsReport, DeclaredObjectState } from "../../../api/wire/accountsReport";
 import type { DesiredAccounts } from "../../../api/wire/users";
 import type { PlanFailure } from "./applyPlan";
-import type { PrivilegeChange } from "./change";
 import type { DeclaredResourcePlan } from "./resourcePlan";
 import { listDesiredUsers } from "./detectDrift";
 import { describeLockWait } from "./lockHolder";
@@ -29,6 +28,7 @@ export function buildDeclaredResourceState(
   const refusals = listRefusals(plan, failure);
   const waits = blocked ? [describeLockWait(blocked.description, blocked.holder, cluster)] : [];
   const why = [...refusals, ...waits].join(" ").slice(0, 1_000);
+  const waitingGrants = [...new Set(failure?.waitingGrants.map(({ text }) => text))];
   const progress = refusals.length > 0 ? "refused" : blocked ? "blocked" : "applied";
   return {
     owner,
@@ -36,7 +36,7 @@ export function buildDeclaredResourceState(
     ...(why !== "" && { why }),
     ...Object.fromEntries(FLAGS.filter((flag) => plan[flag]).map((flag) => [flag, true])),
     ...(hosts && { hosts }),
-    ...listPendingPrivileges(plan, failure),
+    ...(waitingGrants.length > 0 && { waitingGrants }),
   };
 }
 
@@ -49,19 +49,6 @@ function listRefusals(
       ? undefined
       : `These changes did not take effect in MySQL: ${changes.map(({ description }) => description).join("; ")}`;
   return [failure?.rejection ?? ineffective, problem].flatMap((one) => one ?? []);
-}
-
-function listPendingPrivileges(
-  plan: DeclaredResourcePlan,
-  failure: PlanFailure | undefined,
-): Pick<DeclaredObjectState, "waitingGrants" | "delayedRevocations"> {
-  const waitingGrants = failure?.waitingGrants ?? [];
-  const delayedRevocations = [plan, failure].flatMap((one) => one?.delayedRevocations ?? []);
-  const list = (all: readonly PrivilegeChange[]): string[] => [...new Set(all.map(({ text }) => text))];
-  return {
-    ...(waitingGrants.length > 0 && { waitingGrants: list(waitingGrants) }),
-    ...(delayedRevocations.length > 0 && { delayedRevocations: list(delayedRevocations) }),
-  };
 }
 
 /**

@@ -1,5 +1,5 @@
 /** The changes for one declared resource. */
-import type { DeclaredStateChange, PrivilegeChange } from "./change";
+import type { DeclaredStateChange } from "./change";
 import type { ExistingMysqlAccount } from "./mysqlAccounts";
 
 /** Without `changes` and `problem`, MySQL already matches the resource. */
@@ -7,8 +7,6 @@ export interface DeclaredResourcePlan {
   readonly owner: string;
   readonly changes: readonly DeclaredStateChange[];
   readonly problem?: string;
-  /** For a user: the revocations that were left out of `changes`, because a role cannot be granted. */
-  readonly delayedRevocations?: readonly PrivilegeChange[];
   readonly shouldBeAbsent: boolean;
   readonly hosts?: readonly string[];
   /** For a user: true if all its accounts exist with the desired passwords. */

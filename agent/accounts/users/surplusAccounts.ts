@@ -7,7 +7,7 @@ import { isUnsafePrivilege } from "../../../api/mysql/grantRules";
 import { UNUSABLE_PASSWORD_HASH } from "../../../api/mysql/passwordHash";
 import { quoteAccount } from "../../../api/mysql/quote";
 import type { DesiredUser } from "../../../api/wire/users";
-import { hostIncludes, hostShadows } from "../../../api/mysql/accountHosts";
+import { hostIncludes } from "../../../api/mysql/accountHosts";
 import type { DeclaredStateChange } from "./change";
 import { planAccountUpdate } from "./changes";
 import type { ExistingMysqlAccount, MysqlAccountState } from "./mysqlAccounts";
@@ -15,23 +15,15 @@ import { planRoleRevocation, withGrantees } from "./privilegeChanges";
 
 export function planAccountDrop(account: ExistingMysqlAccount): DeclaredStateChange {
   const name = quoteAccount(account.user, account.host);
+  const withdraws = withGrantees(account);
+  // MySQL refuses to drop an account that mandatory_roles names.
+  const lock = { sql: `ALTER USER IF EXISTS ${name} ACCOUNT LOCK`, description: `${name} locked`, withdraws };
   return {
     sql: `DROP USER IF EXISTS ${name}`,
     description: `${name} dropped`,
-    withdraws: withGrantees(account),
+    withdraws,
+    fallback: account.locked ? undefined : lock,
   };
-}
-
-/** Reports a removed host that still admits more clients than the spec does. */
-export function describeOpenDefiner(
-  { user, host }: ExistingMysqlAccount,
-  hosts: readonly string[],
-): string[] {
-  const shadowed = hosts.find((one) => hostShadows(host, one));
-  if (shadowed === undefined || hosts.some((one) => hostIncludes(one, host))) return [];
-  return [
-    `Account ${user}@${host} can still log in. It defines stored objects, and locking it would also refuse the clients of ${shadowed}, because MySQL prefers its notation. Reassign the objects to ${user}@${shadowed}.`,
-  ];
 }
 
 /** A streaming account that defines objects keeps only its role. */
@@ -52,8 +44,8 @@ export function planKeptDefiner(
   { owner, isTenant }: DesiredUser,
 ): readonly DeclaredStateChange[] {
   const { host } = account;
-  // MySQL could prefer the locked account to the declared one, and refuse its clients.
-  const wider = declared.find((one) => hostIncludes(one.host, host) || hostShadows(host, one.host));
+  // It admits no client that the declared host does not. Locked, it could refuse those clients.
+  const wider = declared.find((one) => hostIncludes(one.host, host));
   if (wider) return planAccountUpdate({ ...wider, host }, account, owner);
   // A session gets the database privileges of every namesake that matches its host, so these follow the spec.
   const [sibling] = declared;

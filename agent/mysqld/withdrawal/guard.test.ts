@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { hostIncludes, hostShadows, mayMatchClient } from "../../../api/mysql/accountHosts";
+import { formatCidrHost, hostIncludes, hostMayShadow, mayMatchClient } from "../../../api/mysql/accountHosts";
 import { advanceGuardState, selectWithdrawnSessions } from "./guard";
 
 const withdrawal = (user: string, serial: number, host = "%") => ({ user, host, serial });
@@ -69,6 +69,9 @@ test.each([
   ["10.1.0.0/16", "10.2.%", false],
   ["10.%", "%", false],
   ["1%", "10.0.0.0/4", false],
+  ["10.1.0.5/16", "10.1.2.%", false],
+  ["10.0.0.0/255.0.255.0", "10.0.2.%", false],
+  ["0.0.0.0/0", "10.%", false],
 ])("the host %s includes %s: %s", (wide, narrow, expected) => {
   expect(hostIncludes(wide, narrow)).toBe(expected);
 });
@@ -80,6 +83,26 @@ test.each([
   ["10.0.0.0/8", "10.1.2.3", false],
   ["10.0.0.0/8", "192.168.%", false],
   ["%", "10.1.%", false],
-])("MySQL prefers the host %s for the clients of %s: %s", (wide, narrow, expected) => {
-  expect(hostShadows(wide, narrow)).toBe(expected);
+  ["%", "%.example.com", false],
+  ["10.0.0.0/8", "10.1_.%", true],
+  ["10.0.0.0/8", "%.1", true],
+  ["10.0.0.0/255.0.0.0", "10.1.0.0/255.255.0.0", false],
+  ["10.%", "10.%.5", true],
+  ["10.1_.%", "10.2.%", false],
+  ["localhost", "10.%", false],
+])("MySQL may prefer the host %s for clients of %s: %s", (first, second, expected) => {
+  expect(hostMayShadow(first, second)).toBe(expected);
+});
+
+test.each([
+  ["172.20.%", "172.20.0.0/16"],
+  ["10.%.%.%", "10.0.0.0/8"],
+  ["10.1.0.0/255.255.128.0", "10.1.0.0/17"],
+  ["10.1.2.%.%", undefined],
+  ["10.1%", undefined],
+  ["10.%.5", undefined],
+  ["10.1.0.5/255.255.0.0", undefined],
+  ["fd00:%", undefined],
+])("the host %s in CIDR notation is %s", (host, expected) => {
+  expect(formatCidrHost(host)).toBe(expected);
 });

@@ -29,11 +29,12 @@ beforeEach(() => {
   harness.applyUser("api");
 });
 
-test("a user whose grant waits for its table is Ready, and is polled only until the table exists", async () => {
-  const lists = { waitingGrants: ["SELECT on app.t"], delayedRevocations: ["INSERT on app.*"] };
+test("a user whose grant waits for its table is Ready with one warning, and is polled only until the table exists", async () => {
+  const lists = { waitingGrants: ["SELECT on app.t"] };
   expect(await report(lists)).toBe(3_000);
   expect(harness.find(USER).status).toMatchObject({ phase: "Ready", ...lists });
-  expect(harness.describeStatus(USER)).toMatch(/wait for their tables: SELECT on app.t.*INSERT on app/);
+  expect(harness.describeStatus(USER)).toContain("give no access until their tables exist: SELECT on app.t");
+  expect(harness.kube.all("Event")).toMatchObject([{ type: "Warning", reason: "GrantsWaiting" }]);
   expect(await report({})).toBeUndefined();
   expect(harness.find(USER).status).not.toHaveProperty("waitingGrants");
 });

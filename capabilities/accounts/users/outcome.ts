@@ -30,7 +30,7 @@ export interface AccountReconcileOutcome {
   readonly replication?: Pick<Status, "replicatedFrom" | "counterpart">;
 }
 
-const FINDING_FIELDS = ["waitingGrants", "delayedRevocations", "keptDefiners", "brokenObjects"] as const;
+const FINDING_FIELDS = ["waitingGrants", "keptDefiners", "brokenObjects"] as const;
 export type AccountFindings = Pick<DeclaredObjectState, (typeof FINDING_FIELDS)[number]>;
 
 /** The limit in the CRD schema. */
@@ -103,15 +103,16 @@ export const describeKeptDefiners = (object: AccountResource, items: readonly st
 export const describeBrokenObjects = (object: AccountResource, items: readonly string[]): string =>
   `These objects cannot run: ${summariseFindings(items)}. Grant the privileges, or run: ${formatReassignCommand(object)}.`;
 
+/** The user stays Ready, because the tool that creates the tables may be waiting for that. */
+export const describeWaitingGrants = (object: AccountResource, items: readonly string[]): string =>
+  `These grants give no access until their tables exist: ${summariseFindings(items)}. Create the tables, or correct spec.grants of ${object.metadata.name}.`;
+
 function describeFindings(
   object: AccountResource,
-  { waitingGrants = [], delayedRevocations = [], keptDefiners = [], brokenObjects = [] }: AccountFindings,
+  { waitingGrants = [], keptDefiners = [], brokenObjects = [] }: AccountFindings,
 ): string[] {
   return [
-    waitingGrants.length > 0 &&
-      `These grants wait for their tables: ${summariseFindings(waitingGrants)}. Create the tables, or remove the grants.`,
-    delayedRevocations.length > 0 &&
-      `These revocations wait for the grants to succeed: ${summariseFindings(delayedRevocations)}.`,
+    waitingGrants.length > 0 && describeWaitingGrants(object, waitingGrants),
     keptDefiners.length > 0 && describeKeptDefiners(object, keptDefiners),
     brokenObjects.length > 0 && describeBrokenObjects(object, brokenObjects),
   ].filter((one) => one !== false);

@@ -19,6 +19,7 @@ import {
   buildPendingOutcome,
   describeBrokenObjects,
   describeKeptDefiners,
+  describeWaitingGrants,
   type AccountReconcileOutcome,
 } from "./outcome";
 import { readCompromiseRequest } from "./compromise";
@@ -223,6 +224,7 @@ export async function updateStatus(
 
 /** The status remembers which objects an event has named. */
 const FINDING_EVENTS = [
+  ["waitingGrants", "GrantsWaiting", describeWaitingGrants],
   ["keptDefiners", "DefinerKept", describeKeptDefiners],
   ["brokenObjects", "ObjectsBroken", describeBrokenObjects],
 ] as const;

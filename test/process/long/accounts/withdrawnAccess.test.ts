@@ -2,6 +2,7 @@
  * Checks what clients can still do after access has been withdrawn, on a primary, a replica and a delayed replica,
  * and that definers, open transactions and failing grants hold nothing else up.
  */
+import { connect } from "node:net";
 import { createConnection, type Connection } from "mysql2/promise";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import type { MySQLUser, MySQLUserSpec } from "../../../../api/kinds/mysqluser";
@@ -65,11 +66,10 @@ async function apply(name: string, spec: Omit<MySQLUserSpec, "cluster">): Promis
   passwords.set(name, controller.readSecret(`${name}-mysql`)?.["password"] ?? passwords.get(name) ?? "");
 }
 
-async function logIn(user: string, { host } = primary): Promise<Connection> {
+async function logIn(user: string, { host } = primary, localAddress = "127.0.0.1"): Promise<Connection> {
   const password = passwords.get(user);
   const connection = await createConnection({
-    host,
-    port: LOOPBACK_PORTS.mysql,
+    stream: connect({ host, port: LOOPBACK_PORTS.mysql, localAddress }),
     user,
     password,
     database: "orders",
@@ -190,21 +190,55 @@ test("keeps a definer that cannot log in until its objects are gone", async () =
   );
 });
 
-test("a renamed resource takes over a closed account, and no kept host shuts out a declared one", async () => {
+const readAccount = (user: string, address: string): Promise<unknown> =>
+  logIn(user, primary, address).then(
+    async (connection) =>
+      (await connection.query({ sql: "SELECT CURRENT_USER()", rowsAsArray: true })).flat(2)[0],
+    () => "refused",
+  );
+
+test.each([
+  ["127.0.0.0/8", "127.0.1.%", "127.0.1.0/24"],
+  ["127.0.0.0/8", "127.0.1.0/255.255.255.0", "127.0.1.0/24"],
+  ["127.0.0.0/8", "127.0.1.0/24", "127.0.1.0/24"],
+  ["127.0.0.0/255.0.0.0", "127.0.1.%", "127.0.1.0/24"],
+  ["127.0.0.0/255.0.0.0", "127.0.1.0/255.255.255.0", "127.0.1.0/255.255.255.0"],
+  ["127.%", "127.0.1.%", "127.0.1.%"],
+  ["127.0.0.0/8", "127.0.1._", undefined],
+  ["127.0.2.%", "127.0.0.5/8", undefined],
+])("a definer's removed host %s admits nobody once it is narrowed to %s", async (wide, narrow, chosen) => {
+  const user = `narrow${passwords.size}`;
+  await apply(user, { grants: OWNER, hosts: [wide] });
+  const outsider = await logIn(user, primary, "127.0.2.1");
+  await outsider.query(`CREATE VIEW ${user} AS SELECT * FROM t`);
+  controller.applyUser(user, { grants: OWNER, hosts: [narrow] });
+  await until("the edit", () => statusOf(user)?.observedGeneration === 2);
+  expect(await readAccount(user, "127.0.2.1")).toBe("refused");
+  expect(await readAccount(user, "127.0.1.1")).toBe(chosen ? `${user}@${chosen}` : "refused");
+  expect(statusOf(user)?.phase).toBe(narrow.includes("_") ? "Failed" : "Ready");
+  expect(await attemptAs("bystander", `SELECT * FROM ${user}`)).toBe("ok");
+  await until("the session to end", async () => (await attempt(outsider)) === "closed");
+
+  await primary.sql(`DROP VIEW orders.${user}`);
+  await apply(user, { grants: READ_WRITE, hosts: [narrow] });
+  expect(statusOf(user)?.hosts).toEqual([narrow]);
+});
+
+test("a renamed resource takes over a closed account", async () => {
   await apply("author", { grants: OWNER, hosts: ["127.0.0.0/8"] });
   await (await logIn("author")).query("CREATE VIEW authored AS SELECT * FROM t");
-  controller.applyUser("author", { grants: OWNER, hosts: ["127.0.%"] });
-  await until("the failure", () => statusOf("author")?.phase === "Failed");
-  const [rows] = await (await logIn("author")).query("SELECT CURRENT_USER() account");
-  expect(rows).toEqual([{ account: "author@127.0.0.0/8" }]);
-
   controller.delete("MySQLUser", "author");
   await until("the deletion", () => statusOf("author") === undefined);
   expect(await attemptAs("author")).toBe("refused");
-  await apply("renamed", { name: "author", grants: OWNER, hosts: ["127.0.0.0/8"] });
+  await apply("renamed", {
+    name: "author",
+    grants: [{ scope: "orders.*", preset: "readOnly" }],
+    hosts: ["127.0.%"],
+  });
   expect(await attemptAs("author")).toBe("refused");
   passwords.set("author", passwords.get("renamed") ?? "");
   expect(await attemptAs("author", "SELECT * FROM authored")).toBe("ok");
+  expect(await attemptAs("author", "INSERT INTO t VALUES ()")).toBe(1142);
 });
 
 test("a changed host keeps the password while the new Secret is missing", async () => {
@@ -235,17 +269,13 @@ test("a database change behind a transaction names it, and holds up no client or
   await controller.waitUntilReady("MySQLDatabase", "orders");
 });
 
-test("a grant that waits for its table delays only the revocations in its database", async () => {
-  await apply("narrowed", { grants: [...READ_WRITE, { scope: "app.*", preset: "readOnly" }] });
+test("a grant that waits for its table delays no revocation", async () => {
+  await apply("narrowed", { grants: READ_WRITE });
+  const session = await logIn("narrowed");
   await apply("narrowed", { grants: [{ scope: "orders.later", privileges: ["SELECT"] }] });
-  expect(statusOf("narrowed")).toMatchObject({
-    waitingGrants: ["SELECT on orders.later"],
-    delayedRevocations: [expect.stringMatching(/^SELECT, INSERT, .* on orders\.\*$/)],
-  });
-  expect([await attemptAs("narrowed"), await attemptAs("narrowed", "SHOW TABLES FROM app")]).toEqual([
-    "ok",
-    1044,
-  ]);
+  expect(statusOf("narrowed")?.waitingGrants).toEqual(["SELECT on orders.later"]);
+  expect(await attemptAs("narrowed")).toBe("refused");
+  await until("the session to end", async () => (await attempt(session)) === "closed");
   await primary.sql("CREATE TABLE orders.later (id SERIAL PRIMARY KEY)");
   await until("the grant", () => statusOf("narrowed")?.waitingGrants === undefined);
   expect([await attemptAs("narrowed"), await attemptAs("narrowed", "SELECT * FROM later")]).toEqual([
@@ -254,11 +284,35 @@ test("a grant that waits for its table delays only the revocations in its databa
   ]);
 });
 
-test("a mistyped role keeps the grants that it replaces, but does not delay a lock", async () => {
-  await apply("typist", { grants: READ_WRITE });
-  controller.applyUser("typist", { roles: ["rolle"] });
-  await until("the failure", () => statusOf("typist")?.phase === "Failed");
-  expect(await attemptAs("typist")).toBe("ok");
-  controller.applyUser("typist", { roles: ["rolle"], locked: true });
-  await until("the lock", async () => (await attemptAs("typist")) === "refused");
+test.each<[string, Omit<MySQLUserSpec, "cluster">]>([
+  ["role", { roles: ["rolle"] }],
+  ["privilege", { grants: [{ scope: "*.*", privileges: ["SELEKT"] }] }],
+  ["secret", { password: { secretName: "missing" } }],
+])("a mistyped %s delays no revocation", async (typo, spec) => {
+  const user = `wrong-${typo}`;
+  await apply(user, { grants: READ_WRITE });
+  const session = await logIn(user);
+  controller.applyUser(user, spec);
+  await until("the session to end", async () => (await attempt(session)) === "closed");
+  expect(await attemptAs(user)).toBe("refused");
+  await until("the status", () => statusOf(user)?.phase !== "Ready");
+});
+
+test("a mistyped collation does not keep a database writable", async () => {
+  const readPhase = () => controller.find("MySQLDatabase", "orders")?.status?.phase;
+  controller.applyDatabase("orders", { readOnly: true, collation: "utf8mb4_typo" });
+  await until("the failure", () => readPhase() === "Failed");
+  expect(await attemptAs("bystander", "INSERT INTO t VALUES ()")).toBe(3989);
+  controller.applyDatabase("orders", { collation: "utf8mb4_bin" });
+  await controller.waitUntilReady("MySQLDatabase", "orders");
+  expect(await attemptAs("bystander", "INSERT INTO t VALUES ()")).toBe("ok");
+});
+
+test("an account that MySQL refuses to drop is locked", async () => {
+  await apply("mandatory", { grants: READ_WRITE });
+  await primary.sql("SET GLOBAL mandatory_roles = 'mandatory'");
+  controller.applyUser("mandatory", { ensure: "absent" });
+  await until("the failure", () => statusOf("mandatory")?.phase === "Failed");
+  expect(await attemptAs("mandatory")).toBe("refused");
+  await primary.sql("SET GLOBAL mandatory_roles = ''");
 });
