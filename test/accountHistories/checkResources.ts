@@ -78,9 +78,9 @@ export function checkPhases(shared: SharedCluster, state: State, blockerId: numb
 export const toResourceName = (database: string): string => database.toLowerCase().replace("_", "-");
 
 function checkWaitingGrants({ name, obstacles }: User, status: MySQLUserStatus): string[] {
-  const { waitingGrants = [], delayedRevocations = [] } = status;
-  const listed = [...waitingGrants, ...delayedRevocations];
-  if (obstacles.length === 0 && listed.length > 0) return [`${name} waits for nothing, but lists ${listed}`];
+  const { waitingGrants = [] } = status;
+  if (obstacles.length === 0 && waitingGrants.length > 0)
+    return [`${name} waits for nothing, but lists ${waitingGrants}`];
   return obstacles.includes("missingTable") && waitingGrants.length === 0
     ? [`${name} lists no waitingGrants`]
     : [];

@@ -6,6 +6,7 @@ import { Dice } from "./dice";
 import { generateFirstState, generateStep } from "./generateStep";
 import type { PrivilegeLevels } from "./model/privileges";
 import type { State } from "./model/state";
+import { DECLARABLE_HOSTS } from "./model/steps";
 import { applyStep, judgeUser } from "./model/transitions";
 
 const LEVELS: PrivilegeLevels = new Map([
@@ -21,6 +22,7 @@ const listSituations = ({ users }: State): string[] =>
     ...obstacles,
     ...(isRetained ? ["retained"] : []),
     ...(accounts.some(({ isClosed }) => isClosed) ? ["keptDefiner"] : []),
+    ...(accounts.some(({ host }) => !DECLARABLE_HOSTS.includes(host)) ? ["substituteHost"] : []),
     ...(accounts.some(({ roles }) => roles.length > 0) ? ["role"] : []),
   ]);
 
@@ -40,7 +42,7 @@ test("generated account histories reach every kind of step, obstacle and closed 
   const reached = new Set(Array.from({ length: 12 }, (_, seed) => runWithoutServer(seed)).flat());
   const expected = `applyDatabase applyUser blockDatabase compromise createTable define deleteDatabase deleteUser
     dropObject editPassword forbidden keptDefiner missingTable namesake refused rejected retained role rotate
-    setNamespace`;
+    setNamespace substituteHost`;
   expect([...reached].sort()).toEqual(expected.split(/\s+/));
 });
 

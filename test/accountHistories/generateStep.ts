@@ -2,12 +2,22 @@
 import type { Dice } from "./dice";
 import { generateGrant } from "./generateGrant";
 import { listNeededRights, getPermissions } from "./model/expectations";
-import { foldName, getAccess, isPresent, type Server, type State, type User } from "./model/state";
+import {
+  foldName,
+  getAccess,
+  isPresent,
+  listDefinedObjects,
+  type Server,
+  type State,
+  type User,
+} from "./model/state";
 import {
   CLUSTER_NAMESPACE,
-  HOSTS,
+  DECLARABLE_HOSTS,
   REQUIREMENTS,
+  SUBSTITUTE_HOSTS,
   TABLES,
+  WIDE_HOST,
   type DatabaseSpec,
   type Step,
   type StoredObject,
@@ -59,7 +69,11 @@ export const generateDatabaseSpec = (dice: Dice): DatabaseSpec => ({
 /** Generates a spec that admission should accept, so that most of a history is about accounts that exist. */
 export function generateUserSpec(dice: Dice, state: State, user: User): UserSpec {
   const spec: UserSpec = {
-    hosts: dice.chance(0.7) ? ["%"] : generateHosts(dice),
+    hosts: dice.pickWeighted([
+      [6, ["%"]],
+      [2, [WIDE_HOST]],
+      [2, generateHosts(dice)],
+    ]),
     grants: [],
     roles: dice.chance(0.4) ? generateRoles(dice, state, user) : [],
     require: dice.chance(0.8) ? "none" : dice.pick(REQUIREMENTS),
@@ -73,8 +87,7 @@ export function generateUserSpec(dice: Dice, state: State, user: User): UserSpec
   return { ...base, grants: grants.filter((grant) => isAccepted({ ...base, grants: [grant] })) };
 }
 
-const generateHosts = (dice: Dice): string[] =>
-  dice.shuffle(Object.keys(HOSTS)).slice(0, dice.pick([1, 1, 2]));
+const generateHosts = (dice: Dice): string[] => dice.shuffle(DECLARABLE_HOSTS).slice(0, dice.pick([1, 1, 2]));
 
 function generateRoles(dice: Dice, { users, prefix }: State, user: User): string[] {
   const later = users.slice(users.indexOf(user) + 1).map(({ name }) => name);
@@ -84,11 +97,14 @@ function generateRoles(dice: Dice, { users, prefix }: State, user: User): string
 function editUserSpec(dice: Dice, state: State, user: User, spec: UserSpec): UserSpec {
   const fewer = dice.shuffle(spec.grants).slice(1);
   const grant = generateGrant(dice, state);
+  const isWideDefiner =
+    spec.hosts.includes(WIDE_HOST) && listDefinedObjects(state, user, WIDE_HOST).length > 0;
   const change = dice.pickWeighted<Partial<UserSpec>>([
     [5, { grants: [...spec.grants, grant] }],
     [5, { grants: [...fewer, grant] }],
     [2, { grants: fewer }],
     [3, { hosts: generateHosts(dice) }],
+    [isWideDefiner ? 30 : 0, { hosts: [dice.pick(Object.keys(SUBSTITUTE_HOSTS))!] }],
     [3, { roles: generateRoles(dice, state, user) }],
     [2, { require: dice.pick(REQUIREMENTS.filter((one) => one !== spec.require)) }],
     [spec.locked ? 8 : 2, { locked: !spec.locked }],

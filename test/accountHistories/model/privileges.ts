@@ -38,8 +38,6 @@ export const RESTRICTED_PRIVILEGES = [
 export const READ = ["SELECT", "SHOW VIEW"];
 const MONITORING = ["PROCESS", "REPLICATION CLIENT", "SHOW DATABASES"];
 
-export const isDynamic = (privilege: string): boolean => privilege.includes("_");
-
 /** Lists what ALL means on a table or a database. */
 export const listAllPrivileges = (levels: PrivilegeLevels, { table }: Scope): string[] =>
   [...levels]

@@ -1,7 +1,6 @@
 /** How steps and cluster events change the state, according to the manual. The functions return a new state. */
 import {
   coversDatabase,
-  isDynamic,
   isRefusedByMysql,
   isTenantRight,
   judgeGrant,
@@ -26,7 +25,15 @@ import {
   type State,
   type User,
 } from "./state";
-import { HOSTS, type ClusterEvent, type Grant, type Step, type UserSpec } from "./steps";
+import {
+  HOSTS,
+  SUBSTITUTE_HOSTS,
+  WIDE_HOST,
+  type ClusterEvent,
+  type Grant,
+  type Step,
+  type UserSpec,
+} from "./steps";
 
 const suitsTenant = ({ server }: State, grant: Grant): boolean =>
   listRights(grant, server.levels).every(isTenantRight) && !coversMysql(grant);
@@ -151,10 +158,18 @@ const isRole = ({ users }: State, role: string): boolean =>
 
 function convergeLogins(state: State, user: User): void {
   const spec = isPresent(user) ? user.spec : undefined;
-  const hosts = spec?.hosts ?? [];
+  const declared = spec?.hosts ?? [];
+  const isDefiner = (host: string): boolean => listDefinedObjects(state, user, host).length > 0;
+  const isCovered = (host: string): boolean =>
+    declared.some((one) => one === host || HOSTS[one]?.includes(host));
+  const isShadowed = isDefiner(WIDE_HOST) && !isCovered(WIDE_HOST);
+  const hosts = [
+    ...declared,
+    ...(isShadowed ? declared.flatMap((host) => SUBSTITUTE_HOSTS[host] ?? []) : []),
+  ];
   user.accounts = Object.keys(HOSTS).flatMap((host) => {
-    if (!hosts.includes(host) && listDefinedObjects(state, user, host).length === 0) return [];
-    const isClosed = !hosts.some((declared) => declared === host || HOSTS[declared]?.includes(host));
+    if (!hosts.includes(host) && !isDefiner(host)) return [];
+    const isClosed = !hosts.includes(host) && !isCovered(host);
     const found = user.accounts.find((account) => account.host === host);
     return { user: user.name, host, rights: [], optionalRights: [], roles: [], ...found, isClosed };
   });
@@ -199,7 +214,6 @@ function selectPermitted(state: State, user: User, { grants, roles }: UserSpec) 
     optionalRights: [...all, ...listGrantTableRights(state, user, all)].filter(isPermitted),
     roles: isTenant ? [] : roles,
     isReduced: isTenant && (roles.length > 0 || !grants.every((grant) => suitsTenant(state, grant))),
-    isTenant,
   };
 }
 
@@ -222,34 +236,13 @@ function convergeGrants(state: State, user: User, spec: UserSpec, account: Accou
   if (waiting.some((right) => !refused.some((one) => hasSameScope(one, right))))
     user.obstacles.push("missingTable");
 
-  const failedIn = [...[...refused, ...waiting].map((right) => parseRight(right).database)];
-  if (lacksRole) failedIn.push("*");
-  const delay = (rights: readonly Right[]) =>
-    delayRevocations(rights.filter(permitted.isPermitted), failedIn);
-  const [held, optional] = [delay(account.rights), delay(account.optionalRights)];
+  // Whatever fails, the account keeps nothing that the spec omits.
   const isGranted = (right: Right): boolean =>
     !missing.includes(right) || !(waiting.includes(right) || refused.some((one) => hasSameScope(one, right)));
-  account.rights = [...new Set([...permitted.rights.filter(isGranted), ...held.kept])];
-  const possible = [...permitted.optionalRights, ...held.possible, ...optional.kept, ...optional.possible];
-  account.optionalRights = [...new Set(possible)].filter(
+  account.rights = [...new Set(permitted.rights.filter(isGranted))];
+  account.optionalRights = [...new Set(permitted.optionalRights)].filter(
     (right) => !account.rights.includes(right) && !refused.includes(right),
   );
-  account.mayUsePattern = !isUsingRoles(state, user) || (failedIn.length > 0 && account.mayUsePattern);
-  const keptRoles = failedIn.includes("*") && !permitted.isTenant ? account.roles : [];
-  account.roles = [...new Set([...roles, ...keptRoles])];
-}
-
-/**
- * Returns the rights that stay while grants fail in these databases, where `*` means all. Of a wider right, the
- * part in those databases may stay.
- */
-function delayRevocations(rights: readonly Right[], failedIn: readonly string[]) {
-  const parsed = rights.map(parseRight).filter(({ privilege }) => !isDynamic(privilege));
-  const kept = parsed.filter(({ database }) => failedIn.includes("*") || failedIn.includes(database));
-  const possible = parsed.flatMap(({ privilege, database: scope, table }) =>
-    failedIn
-      .filter((one) => coversDatabase(scope, one))
-      .map((database) => toRight(privilege, { database, table })),
-  );
-  return { kept: kept.map((one) => toRight(one.privilege, one)), possible };
+  account.mayUsePattern = !isUsingRoles(state, user);
+  account.roles = [...roles];
 }
