@@ -40,9 +40,9 @@ function runWithoutServer(seed: number): string[] {
 
 test("generated account histories reach every kind of step, obstacle and closed account", () => {
   const reached = new Set(Array.from({ length: 12 }, (_, seed) => runWithoutServer(seed)).flat());
-  const expected = `applyDatabase applyUser blockDatabase compromise createTable define deleteDatabase deleteUser
-    dropObject editPassword forbidden keptDefiner missingTable namesake refused rejected retained role rotate
-    setNamespace substituteHost`;
+  const expected = `adoptDatabase adoptUser applyDatabase applyUser blockDatabase compromise createTable define
+    deleteDatabase deleteUser dropObject editPassword forbidden keptDefiner missingTable namesake refused rejected
+    retained role rotate setNamespace substituteHost`;
   expect([...reached].sort()).toEqual(expected.split(/\s+/));
 });
 
@@ -51,5 +51,5 @@ test("the model of accounts imports nothing from outside its folder", () => {
   const imports = readdirSync(folder).flatMap(
     (file) => readFileSync(join(folder, file), "utf8").match(/(?<=\bfrom ")[^"]+/g) ?? [],
   );
-  expect(new Set(imports)).toEqual(new Set(["./privileges", "./state", "./steps"]));
+  expect(imports.filter((path) => !/^\.\/\w+$/.test(path))).toEqual([]);
 });

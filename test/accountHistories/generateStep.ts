@@ -204,6 +204,31 @@ function listNamespaceChoices(dice: Dice, state: State): Choice[] {
   ];
 }
 
+function listAdoptionChoices(dice: Dice, state: State): Choice[] {
+  const isTrusted = ({ namespace }: { readonly namespace: string }): boolean =>
+    getAccess(state, namespace) === "trusted";
+  // The model would have to give the privileges from before the adoption to the accounts that have this role.
+  const isRole = ({ name }: User): boolean => state.users.some(({ spec }) => spec?.roles.includes(name));
+  const user = dice.pick(
+    state.users.filter(
+      (one) => isTrusted(one) && one.accounts.length === 0 && !one.hasOwnSecret && !isRole(one),
+    ),
+  );
+  const database = dice.pick(
+    state.databases.filter(
+      (one) => isTrusted(one) && !(foldName(state.server, one.name) in state.data.databases),
+    ),
+  );
+  const spec = user && generateUserSpec(dice, state, user);
+  const surplusHost = dice.chance(0.5)
+    ? ["%", WIDE_HOST].find((host) => !spec?.hosts.includes(host))
+    : undefined;
+  return [
+    [25, user && spec && { kind: "adoptUser", user: user.name, spec, surplusHost }],
+    [25, database && { kind: "adoptDatabase", database: database.name, spec: generateDatabaseSpec(dice) }],
+  ];
+}
+
 /** The account that the history makes with SQL. */
 export const getSqlUserName = ({ prefix }: State): string => `${prefix}sql`;
 
@@ -223,6 +248,7 @@ export function generateStep(dice: Dice, state: State, { count, onlyUsers, witho
           ...listDatabaseChoices(dice, state),
           ...listSqlChoices(dice, state, count),
           ...listNamespaceChoices(dice, state),
+          ...listAdoptionChoices(dice, state),
         ]),
   ];
   return dice.pickWeighted(

@@ -3,6 +3,7 @@
 import { getErrorMessage } from "../../utils/errorMessage";
 import { sleep, waitFor } from "../kit/waits";
 import { applyOrThrow, applyResource, deleteResource, findResource, type ResourceName } from "./admission";
+import { adoptDatabase, adoptUser, PASSWORD_BEFORE_ADOPTION } from "./adoption";
 import { UserAccessChecker, type Problem } from "./checkAccess";
 import type { UserWithPassword } from "./checkIdentity";
 import { checkContents, checkPhases, COMPROMISED, getReadyMessage, toResourceName } from "./checkResources";
@@ -148,7 +149,12 @@ export class History {
     const next = applyStep(this.state, step);
     if (step.kind === "applyUser") {
       if (!(await this.applyUser(findByName(next.users, step.user), step.spec))) return;
-    } else if (step.kind === "namesake") await this.declareNamesake(step.user);
+    } else if (step.kind === "adoptUser") {
+      const { withdrawnUpTo } = findByName(next.users, step.user);
+      findByName(this.checkers, step.user).passwords.set(withdrawnUpTo, PASSWORD_BEFORE_ADOPTION);
+      await adoptUser(this.shared, this.state, step, toWrittenSpec(step.spec));
+    } else if (step.kind === "adoptDatabase") await adoptDatabase(this.shared, this.state, step);
+    else if (step.kind === "namesake") await this.declareNamesake(step.user);
     else if (step.kind === "setNamespace") this.shared.setNamespaceAccess(step.namespace, step.access);
     else if (step.kind === "createTable")
       await this.shared.primary.sql(buildCreateTableSql(step.database, step.table));

@@ -2,6 +2,7 @@
 import { getErrorMessage } from "../../utils/errorMessage";
 import { TESTED_MYSQL_SERIES, TESTED_MYSQL_VERSION } from "../kit/process/mysqlPackage";
 import { checkAuditAndLimits, checkForwardedLogins } from "./checkIdentity";
+import { BuiltInHistory } from "./builtInHistory";
 import { readPrivilegeLevels } from "./client";
 import { Dice } from "./dice";
 import { History, type HistoryOptions } from "./history";
@@ -72,9 +73,11 @@ export async function runGroup(seeds: readonly number[], options: GroupOptions):
     };
     histories.push(...seeds.map((seed) => new History(seed, shared, server, options)));
     await runAll("set up", (history) => history.setUp());
+    const builtIn = options.without.includes("builtIn") ? undefined : new BuiltInHistory(group, shared);
     for (const event of planEvents(group, options.without)) {
       if (reports.size === seeds.length) break;
       await runSteps();
+      await builtIn?.takeStep();
       // The primary changes while this step is on its way.
       if (event === "failover" || event === "switchover")
         await runAll(
@@ -83,6 +86,7 @@ export async function runGroup(seeds: readonly number[], options: GroupOptions):
         );
       await shared.perform(event);
       await runAll(event, (history) => history.checkAfter(event));
+      await builtIn?.checkAfter(event);
     }
     if (!options.without.includes("audit")) await checkAuditAndLimits(shared, histories, runAll);
     if (!options.without.includes("forwarding")) {

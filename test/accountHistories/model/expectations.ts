@@ -143,6 +143,7 @@ export function withdrawsAnything(before: State, after: State, name: string): bo
   const [was, is] = [findByName(before.users, name), findByName(after.users, name)];
   const remaining = listHeld(after);
   return (
+    is.withdrawnUpTo > was.withdrawnUpTo ||
     listHeld(before).some((one) => !remaining.includes(one)) ||
     was.accounts.some(
       ({ host }) => was.spec?.hosts.includes(host) && is.spec?.hosts.includes(host) === false,

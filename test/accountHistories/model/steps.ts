@@ -49,9 +49,18 @@ export interface StoredObject {
 
 export type Step =
   | { readonly kind: "applyUser"; readonly user: string; readonly spec: UserSpec }
+  /** The accounts are first made with SQL, with other privileges and passwords, and perhaps with a further host. */
+  | {
+      readonly kind: "adoptUser";
+      readonly user: string;
+      readonly spec: UserSpec;
+      readonly surplusHost?: string | undefined;
+    }
   | { readonly kind: "deleteUser" | "rotate" | "editPassword" | "compromise"; readonly user: string }
   | { readonly kind: "setNamespace"; readonly namespace: string; readonly access: NamespaceAccess }
   | { readonly kind: "applyDatabase"; readonly database: string; readonly spec: DatabaseSpec }
+  /** The database is first made with SQL, with the table `t`. */
+  | { readonly kind: "adoptDatabase"; readonly database: string; readonly spec: DatabaseSpec }
   /** `blockDatabase` sets `readOnly` behind an open transaction, which `commit` ends. */
   | { readonly kind: "deleteDatabase" | "blockDatabase" | "commit"; readonly database: string }
   | { readonly kind: "createTable"; readonly database: string; readonly table: string }

@@ -96,6 +96,10 @@ export function applyEvent(before: State, event: ClusterEvent): State {
 }
 
 function changeUser(user: User, step: Step): void {
+  if (step.kind === "adoptUser") {
+    user.withdrawnUpTo = ++user.passwordCount;
+    return changeUser(user, { ...step, kind: "applyUser" });
+  }
   if (step.kind === "applyUser" || step.kind === "deleteUser") {
     const { deletionPolicy = "delete" } = user.spec ?? {};
     user.isRetained = step.kind === "deleteUser" && isPresent(user) && deletionPolicy !== "delete";
@@ -120,7 +124,9 @@ function withdrawPasswords(user: User): void {
 
 function changeDatabase(state: State, database: Database, step: Step): void {
   database.isBlocked = step.kind === "blockDatabase";
-  if (step.kind === "applyDatabase") database.spec = step.spec;
+  if (step.kind === "applyDatabase" || step.kind === "adoptDatabase") database.spec = step.spec;
+  if (step.kind === "adoptDatabase")
+    state.data.databases[foldName(state.server, database.name)] = { tables: ["t"], isReadOnly: false };
   if (step.kind === "blockDatabase" && database.spec) database.spec = { ...database.spec, readOnly: true };
   if (step.kind !== "deleteDatabase") return;
   if (database.spec?.deletionPolicy === "delete") dropDatabase(state, foldName(state.server, database.name));

@@ -7,6 +7,7 @@ import type { MySQLDatabaseSpec } from "../../../api/kinds/mysqldatabase";
 import type { MySQLUserSpec } from "../../../api/kinds/mysqluser";
 import type { MySQLCluster, MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import { buildInstanceHostname, resourceNames } from "../../../api/kinds/names";
+import type { DesiredLogin } from "../../../api/wire/users";
 import { buildApplicationHosts } from "../../../capabilities/core/cluster/applicationHost";
 import { getLeadershipKey } from "../../../capabilities/core/cluster/members/leadership";
 import type { AccountResource } from "../../../capabilities/accounts/users/resources";
@@ -35,6 +36,8 @@ export class LoopbackAccountsController {
   readonly logLines: string[] = [];
   /** How far the controller's clock is ahead of real time. */
   clockSkewMs = 0;
+  /** What the cluster's reconcile has planned for the application and root Secrets. */
+  builtInLogins: readonly DesiredLogin[] = [];
   private readonly controller: AccountController;
   private readonly timers: readonly NodeJS.Timeout[];
   private uidCounter = 0;
@@ -101,6 +104,7 @@ export class LoopbackAccountsController {
       caBundle: this.cluster.authority.certificate,
       host,
       port: LOOPBACK_PORTS.mysql,
+      ...(this.builtInLogins.length > 0 && { logins: this.builtInLogins }),
       ...(pendingDrops.length > 0 && { pendingDrops }),
       ...(pendingLocks.length > 0 && { pendingLocks }),
     };
@@ -116,6 +120,11 @@ export class LoopbackAccountsController {
       clusterId,
     };
     this.controller.clusterRegistry.update(`${NAMESPACE}/shop`, { ...endpoint, leader, members });
+  }
+
+  /** Whether the primary has confirmed this hash of `builtInLogins`. */
+  hasAppliedHash(hash: string): boolean {
+    return this.controller.clusterRegistry.appliedHashes.get(`${NAMESPACE}/shop`)?.has(hash) === true;
   }
 
   changeCluster(spec: MySQLClusterSpec): void {
