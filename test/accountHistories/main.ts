@@ -5,6 +5,7 @@ import { readPositiveNumberFromEnv } from "../kit/command/environment";
 import { getIsolatedRunDirectory, runInNamespaces } from "../kit/faults/isolate";
 import { installMysqlPackage, TESTED_MYSQL_SERIES } from "../kit/process/mysqlPackage";
 import { HAPROXY_PACKAGES, MYSQL_ROUTER_PACKAGES } from "../kit/proxy/packages";
+import { GROUP_CLIENT_NETWORK } from "./groupNetwork";
 import { getGroupNumber, runGroup, usesGroupReplication, type GroupOptions } from "./runGroup";
 
 const FIRST_SUBNET = 230;
@@ -14,7 +15,7 @@ async function runGroupInItsNetwork(seeds: readonly number[], options: GroupOpti
   const [first = 1] = seeds;
   if (!usesGroupReplication(getGroupNumber(first)) || getIsolatedRunDirectory() !== undefined)
     return runGroup(seeds, options);
-  const env = { SEED: String(first), HISTORIES: String(seeds.length) };
+  const env = { SEED: String(first), HISTORIES: String(seeds.length), CLIENT_NETWORK: GROUP_CLIENT_NETWORK };
   const code = await runInNamespaces([process.execPath, ...process.execArgv, __filename], env);
   return code === 0
     ? []

@@ -81,27 +81,29 @@ export type ClusterEvent =
 
 export const CLUSTER_NAMESPACE = "retail";
 export const TABLES = ["t", "Late"] as const;
-export const CLIENT_ADDRESSES = ["127.0.3.1", "127.0.2.1"] as const;
+/** The first two octets of the clients' addresses. Members in their own network namespaces cannot reach loopback. */
+export const NETWORK = process.env["CLIENT_NETWORK"] ?? "127.0";
+export const CLIENT_ADDRESSES = [`${NETWORK}.3.1`, `${NETWORK}.2.1`] as const;
 
 /** Covers both clients, and MySQL prefers it to the narrower hosts in other notations. */
-export const WIDE_HOST = "127.0.2.0/23";
+export const WIDE_HOST = `${NETWORK}.2.0/23`;
 
 /** While the wide host is closed, each of these declared hosts also has an account in CIDR notation. */
 export const SUBSTITUTE_HOSTS: Readonly<Record<string, string>> = {
-  "127.0.2.0/255.255.255.0": "127.0.2.0/24",
-  "127.0.3.%": "127.0.3.0/24",
+  [`${NETWORK}.2.0/255.255.255.0`]: `${NETWORK}.2.0/24`,
+  [`${NETWORK}.3.%`]: `${NETWORK}.3.0/24`,
 };
 
-const NARROW_HOSTS = ["127.0.3.1", ...Object.entries(SUBSTITUTE_HOSTS).flat()];
+const NARROW_HOSTS = [`${NETWORK}.3.1`, ...Object.entries(SUBSTITUTE_HOSTS).flat()];
 
 /** The hosts in the order in which MySQL prefers them, each with the clients and the other hosts that it covers. */
 export const HOSTS: Readonly<Record<string, readonly string[]>> = {
-  "127.0.3.1": ["127.0.3.1"],
-  "127.0.2.0/24": ["127.0.2.1"],
-  "127.0.3.0/24": ["127.0.3.1"],
+  [`${NETWORK}.3.1`]: [`${NETWORK}.3.1`],
+  [`${NETWORK}.2.0/24`]: [`${NETWORK}.2.1`],
+  [`${NETWORK}.3.0/24`]: [`${NETWORK}.3.1`],
   [WIDE_HOST]: [...CLIENT_ADDRESSES, ...NARROW_HOSTS],
-  "127.0.2.0/255.255.255.0": ["127.0.2.1"],
-  "127.0.3.%": ["127.0.3.1"],
+  [`${NETWORK}.2.0/255.255.255.0`]: [`${NETWORK}.2.1`],
+  [`${NETWORK}.3.%`]: [`${NETWORK}.3.1`],
   "%": [...CLIENT_ADDRESSES, ...NARROW_HOSTS, WIDE_HOST],
 };
 
