@@ -20,8 +20,8 @@ import type { Requirement } from "./model/steps";
 const TIMEOUT_MS = 30_000;
 export const ACCESS_DENIED = [1044, 1142, 1143, 1227, 1370];
 export const READ_ONLY_DATABASE = 3989;
-/** These say nothing about privileges: the database or table is missing, or is read-only. */
-const INCONCLUSIVE = [1049, 1146, READ_ONLY_DATABASE];
+/** These say nothing about privileges: the object is missing or read-only, or MySQL Router refuses the statement. */
+const INCONCLUSIVE = [1049, 1146, READ_ONLY_DATABASE, 4501];
 
 export interface ClientCertificate {
   readonly cert: string;

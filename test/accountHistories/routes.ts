@@ -21,7 +21,7 @@ export interface Route extends Address {
 }
 
 const GATEWAY_PORT = 3306;
-/** While it splits reads from writes, MySQL Router refuses some of the statements that reveal a privilege. */
+/** All of a session's statements must reach one member, so that they see the same privileges. */
 const USE_PRIMARY = "ROUTER SET access_mode = 'read_write'";
 const KUBELET_INTERVAL_MS = 250;
 
