@@ -58,6 +58,8 @@ export interface LinkListenerConfig {
    * This cluster's folders: the account that may connect, and the CA with the link's `tls.crt` and `tls.key`.
    */
   readonly own: { readonly account: string; readonly tls: string };
+  /** Set if this cluster has `spec.encryption`. */
+  readonly isEncrypted?: true;
 }
 
 /** The link has its own pod, so it can use MySQL's port. */

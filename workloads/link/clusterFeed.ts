@@ -3,7 +3,13 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { getErrorMessage } from "../../utils/errorMessage";
 import { containsGtidSet, type GtidSet, type GtidText } from "../../api/mysql/gtid";
 import type { LinkFeedStatus as FeedState, ClusterLinkSource } from "../../api/wire/link";
-import { readPrimaryGtidSnapshot, type BinlogSourceEndpoint } from "../binlog/source";
+import {
+  connectToBinlogSource,
+  readPrimaryGtidSnapshot,
+  type BinlogSourceConnection,
+  type BinlogSourceEndpoint,
+} from "../binlog/source";
+import { BinlogStreamError } from "../binlog/events";
 import { ArchiveFeed } from "./archiveFeed";
 import { LiveBinlogFeed, type LiveBinlogFeedOptions } from "./liveFeed";
 import { BinlogSender } from "./sender";
@@ -11,6 +17,10 @@ import { BinlogSender } from "./sender";
 /** A replica disconnects after 4 s. */
 const CONNECT_TIMEOUT_MS = 2_000;
 const PROBE_INTERVAL_MS = 2_000;
+/** A replica stops and reports this error. After any other, it would reconnect without a message. */
+const FATAL_SOURCE_ERRNO = 1236;
+const ENCRYPTED_SOURCE =
+  "the source is encrypted, and this cluster would store its rows in plain text: replace it with a cluster that has spec.encryption";
 
 type Receiver = Pick<LiveBinlogFeedOptions, "replicaGtids" | "signal"> &
   ConstructorParameters<typeof BinlogSender>[0];
@@ -21,6 +31,8 @@ export class ClusterBinlogFeed {
   /** What the replica last reported as executed. */
   appliedGtids: GtidText | undefined;
   private sender: BinlogSender | undefined;
+  /** Remembered, so that the archive does not supply the rows while the source is unreachable. */
+  private isSourceRefused = false;
 
   constructor(private readonly config: ClusterLinkSource) {}
 
@@ -43,9 +55,24 @@ export class ClusterBinlogFeed {
       agentAccounts,
       announcement,
       getAppliedGtids,
+      checkSource: receiver.isEncrypted ? undefined : (session) => this.refuseEncryptedSource(session),
       sender,
       signal,
     });
+  }
+
+  /** The controller cannot read the spec of a remote source, and sees a switchover only after it has happened. */
+  private async refuseEncryptedSource({ queryRow }: BinlogSourceConnection): Promise<void> {
+    const { encrypts } = await queryRow("SELECT @@GLOBAL.innodb_redo_log_encrypt encrypts");
+    this.isSourceRefused = Number(encrypts) === 1;
+    if (this.isSourceRefused) throw new BinlogStreamError(FATAL_SOURCE_ERRNO, ENCRYPTED_SOURCE);
+  }
+
+  /** `reachable` is the source's primary, if it can be asked. */
+  private async refuseEncryptedArchive(reachable: BinlogSourceEndpoint | undefined): Promise<void> {
+    const session = reachable && (await connectToBinlogSource(reachable));
+    if (session) await this.refuseEncryptedSource(session).finally(() => session.close());
+    if (this.isSourceRefused) throw new BinlogStreamError(FATAL_SOURCE_ERRNO, ENCRYPTED_SOURCE);
   }
 
   /** @returns the transactions that the replica has afterwards */
@@ -56,6 +83,7 @@ export class ClusterBinlogFeed {
     const primary = live && new PrimaryProbe(live);
     await primary?.probe();
     if (primary?.canServe(replicaGtids) === true) return replicaGtids;
+    if (!receiver.isEncrypted) await this.refuseEncryptedArchive(primary?.isReachable ? live : undefined);
     this.state = { archive: this.state.archive ?? {} };
     const ended = new AbortController();
     void primary?.watch(ended.signal);
@@ -85,6 +113,10 @@ class PrimaryProbe {
   private purgedGtids: GtidSet | undefined;
 
   constructor(private readonly endpoint: BinlogSourceEndpoint) {}
+
+  get isReachable(): boolean {
+    return this.purgedGtids !== undefined;
+  }
 
   canServe(known: GtidSet): boolean {
     return this.purgedGtids !== undefined && containsGtidSet(known, this.purgedGtids);

@@ -99,7 +99,8 @@ async function serve(
   const { socket: output, replicaGtids } = request;
   output.on("close", () => disconnected.abort(new Error("the replica disconnected")));
   output.resume(); // The replica sends nothing more, but its disconnect must be noticed.
-  const options = { replicaGtids, serverId: SERVER_ID, output, signal: disconnected.signal };
+  const { isEncrypted } = config;
+  const options = { replicaGtids, serverId: SERVER_ID, isEncrypted, output, signal: disconnected.signal };
   try {
     if ("outside" in config)
       await ExternalBinlogFeed.run({

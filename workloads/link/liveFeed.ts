@@ -11,7 +11,12 @@ import type { GtidSet, GtidText } from "../../api/mysql/gtid";
 import type { ReplicaClusterAnnouncement } from "../../api/wire/replicaClusters";
 import type { BinlogEventChunk } from "../binlog/events";
 import { CommittedGtidPoller } from "../archiver/committedGtidPoller";
-import { announceReplicaCluster, BinlogStream, type BinlogSourceEndpoint } from "../binlog/source";
+import {
+  announceReplicaCluster,
+  BinlogStream,
+  type BinlogSourceConnection,
+  type BinlogSourceEndpoint,
+} from "../binlog/source";
 import { emptyIfClusterLocal, MAX_INSPECTED_TRANSACTION_BYTES } from "./localTransactions";
 import { LINK_HEARTBEAT_INTERVAL_MS, waitUntilCommitted, type BinlogSender } from "./sender";
 
@@ -22,6 +27,8 @@ export interface LiveBinlogFeedOptions {
   readonly agentAccounts: InternalAccountNames;
   readonly announcement?: ReplicaClusterAnnouncement | undefined;
   readonly getAppliedGtids?: () => GtidText | undefined;
+  /** Rejects if this server must not be replicated. */
+  readonly checkSource?: (session: BinlogSourceConnection) => Promise<void>;
   readonly sender: BinlogSender;
   /** Aborted when the replica disconnects. */
   readonly signal: AbortSignal;
@@ -51,6 +58,7 @@ export class LiveBinlogFeed {
   static async run(options: LiveBinlogFeedOptions): Promise<never> {
     const committed = await CommittedGtidPoller.open(options.endpoint);
     try {
+      await options.checkSource?.(committed.session);
       const dump = await BinlogStream.begin(options.endpoint, options.replicaGtids, options.announcement);
       try {
         committed.assertSameServer(dump.serverUuid);

@@ -6,6 +6,7 @@ import { hasGtid, type GtidSet } from "../../api/mysql/gtid";
 import { extractPatchVersion } from "../../api/mysql/versions";
 import { computeBackoffMs } from "../../utils/backoff";
 import { buildHeartbeatEvent, formatLinkLogName, buildRotateEvent } from "./events";
+import { EncryptingEventFilter } from "./forceEncryption";
 import { BinlogPacketWriter } from "./writer";
 
 /**
@@ -26,14 +27,23 @@ export class BinlogSender {
   private logNumber = 0;
   private lastSentAtMs = performance.now();
   private readonly writer: BinlogPacketWriter;
+  private readonly encryption: EncryptingEventFilter | undefined;
 
-  constructor(private readonly options: { readonly output: Writable; readonly serverId: number }) {
+  constructor(
+    private readonly options: {
+      readonly output: Writable;
+      readonly serverId: number;
+      /** Whether the replica's cluster has `spec.encryption`. */
+      readonly isEncrypted?: boolean | undefined;
+    },
+  ) {
     this.writer = new BinlogPacketWriter(options.output);
+    this.encryption = options.isEncrypted ? new EncryptingEventFilter() : undefined;
   }
 
   /** Sends event bytes, which may be split at any point. */
   async stream(bytes: Buffer): Promise<void> {
-    await this.writer.stream(bytes);
+    await this.writer.stream(this.encryption?.filter(bytes) ?? bytes);
     this.lastSentAtMs = performance.now();
   }
 
@@ -41,6 +51,7 @@ export class BinlogSender {
   async beginLog(description?: Buffer): Promise<void> {
     this.logNumber += 1;
     this.position = BINLOG_MAGIC.length;
+    if (this.encryption) this.encryption.addedBytes = 0;
     await this.stream(buildRotateEvent(this.options.serverId, formatLinkLogName(this.logNumber)));
     if (!description) return;
     this.sourceVersion = extractPatchVersion(description.toString("latin1", SERVER_VERSION_OFFSET));
@@ -61,7 +72,7 @@ export class BinlogSender {
     await this.stream(
       buildHeartbeatEvent(this.options.serverId, {
         logName: formatLinkLogName(this.logNumber),
-        position: this.position,
+        position: (this.position + (this.encryption?.addedBytes ?? 0)) % 2 ** 32,
       }),
     );
   }

@@ -3,8 +3,8 @@ import { expect, test } from "vitest";
 import { buildSampleCluster, SAMPLE_CONTROLLER_SETTINGS } from "../../../test/kit/controller/fakes";
 import { buildReplicationLinkDeployment, buildReplicationLinkSource } from "./linkResources";
 
-function buildTemplate(sourceUid: string, ca: string) {
-  const replica = buildSampleCluster();
+function buildTemplate(sourceUid: string, ca: string, spec = {}) {
+  const replica = buildSampleCluster(spec);
   const site = {
     name: "east/shop",
     clusterId: "id",
@@ -44,4 +44,10 @@ test("the link announces its cluster and running series only to a source in anot
   });
   const local = buildReplicationLinkSource(context, { ...site, cluster: buildSampleCluster() }, undefined);
   expect(local.config).not.toHaveProperty("announcement");
+});
+
+test("the link is told whether its cluster is encrypted", () => {
+  const encryption = { keyring: { secretName: "key" } };
+  expect(JSON.stringify(buildTemplate("first", "CA", { encryption }))).toContain("isEncrypted");
+  expect(JSON.stringify(buildTemplate("first", "CA"))).not.toContain("isEncrypted");
 });

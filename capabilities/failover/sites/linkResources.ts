@@ -147,7 +147,7 @@ export function buildReplicationLinkDeployment(
     name: resourceNames.link(clusterName),
     labels: buildClusterLabels(clusterName, LINK_COMPONENT_LABEL),
     command: "link",
-    config: { ...source.config, ...LISTENER_CONFIG },
+    config: { ...source.config, ...LISTENER_CONFIG, ...(cluster.spec.encryption && { isEncrypted: true }) },
     store,
   });
   const { tolerations = [] } = cluster.spec.pod;

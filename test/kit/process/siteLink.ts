@@ -48,7 +48,12 @@ export function startReplicationLinkProcess(
   source: ClusterLinkSource | ExternalLinkSource,
 ): BackupJobProcess {
   const own = { account: writeAccountFiles(to, port), tls: join(to.directory, "agent-tls") };
-  const config: ReplicationLinkConfig = { ...source, listen: { host: "127.0.0.1", port }, own };
+  const config: ReplicationLinkConfig = {
+    ...source,
+    listen: { host: "127.0.0.1", port },
+    own,
+    ...(to.options.encryptionKey !== undefined && { isEncrypted: true }),
+  };
   return startBackupJobProcess(join(to.directory, `link-${port}`), "link", config);
 }
 
