@@ -7,6 +7,7 @@ import type { GtidText } from "../../api/mysql/gtid";
 import type { SuspectPage } from "../../api/wire/corruption";
 import type { ClusterIntent } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
+import type { EncryptionEnv } from "../../api/wire/paths";
 import type { RootBlocker } from "../../api/wire/sessions";
 import type { MemberId } from "../topology/member";
 import type { HostBootRecord } from "../store/record";
@@ -125,7 +126,7 @@ export interface ManagedMysqldOptions {
   isAddressReassigned(member: MemberId, address: string): boolean;
   secrets(): Promise<AccountSecrets>;
   /** Undefined if the data is not encrypted. */
-  readonly encryption?: MemberEncryptionConfig & { readonly binlog: boolean };
+  readonly encryption?: MemberEncryptionConfig & Pick<EncryptionEnv, "binlog" | "temporary">;
   /** Names the holder of a lock that replication is waiting for. `isOwn` recognises Porpoise's sessions. */
   readonly readReplicationBlocker?: (
     run: (

@@ -12,16 +12,19 @@ import {
   scopeTouchesDatabase,
 } from "./scopes";
 
+export const PLAIN_TABLE_PRIVILEGE = "TABLE_ENCRYPTION_ADMIN";
+
 /**
  * SUPER and the privileges that it was split into can bypass or disable super_read_only or offline_mode, or
  * write without binary logging (I1, I5). Without the redo log, a crash loses acknowledged commits, and FILE
- * exposes the agents' passwords.
+ * exposes the agents' passwords. TABLE_ENCRYPTION_ADMIN creates plain tables in an encrypted cluster.
  */
 const UNSAFE_PRIVILEGES = [
   /^(SUPER|SYSTEM_USER|SHUTDOWN|FILE|INNODB_REDO_LOG_ENABLE)$/,
   /^(BINLOG|CONNECTION|CLONE|REPLICATION_SLAVE)_ADMIN$/,
   /_VARIABLES_ADMIN$/,
   /^GROUP_REPLICATION_/,
+  new RegExp(`^${PLAIN_TABLE_PRIVILEGE}$`),
 ];
 
 /** `name` must be normalised. */

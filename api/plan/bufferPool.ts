@@ -9,14 +9,14 @@ export const BUFFER_POOL_SIZE = "innodb_buffer_pool_size";
  * What a container needs besides the buffer pool. Under write load, mysqld 9.7.4 uses up to 640 MiB, and the
  * agent and supervisor 60 MiB. The rest is for the programs' code and for more connections.
  */
-const OVERHEAD_BYTES = 896 * MIB;
+export const CONTAINER_OVERHEAD_BYTES = 896 * MIB;
 export const POOL_CHUNK_BYTES = 128 * MIB;
 /** A smaller pool starts with one instance. A pool with several instances cannot shrink below this size. */
 export const MIN_DIVIDED_POOL_BYTES = GIB;
 
 /** The result is a whole number of chunks for each number of instances that `choosePoolInstances` returns. */
 export function computeMaxPoolBytes(limitBytes: number): number {
-  const spareBytes = Math.max(POOL_CHUNK_BYTES, limitBytes - OVERHEAD_BYTES);
+  const spareBytes = Math.max(POOL_CHUNK_BYTES, limitBytes - CONTAINER_OVERHEAD_BYTES);
   const unitBytes = spareBytes < MIN_DIVIDED_POOL_BYTES ? POOL_CHUNK_BYTES : GIB;
   return Math.floor(spareBytes / unitBytes) * unitBytes;
 }

@@ -20,6 +20,7 @@ import {
   MIN_DIVIDED_POOL_BYTES,
   POOL_CHUNK_BYTES,
 } from "./bufferPool";
+import { isPlainFileOption } from "./encryption";
 import { deriveMysqlLogOptions } from "./logs";
 import { isIgnoredLegacyOption } from "../mysql/reservedOptions";
 import { parseBooleanOption, resolveOptionSpellings } from "../mysql/optionSpellings";
@@ -118,7 +119,7 @@ export const usesReplicationPort = (spec: Pick<MySQLClusterSpec, "tls" | "topolo
 
 export interface MysqlOptionSources extends Pick<
   MySQLClusterSpec,
-  "config" | "tls" | "logs" | "topology" | "failover"
+  "config" | "tls" | "logs" | "topology" | "failover" | "encryption"
 > {
   /** Options that the controller has read from `spec.configFrom`. */
   readonly fileOptions?: Readonly<Record<string, unknown>>;
@@ -131,8 +132,11 @@ export function collectRequestedOptions({
   logs,
   topology,
   fileOptions,
+  encryption,
 }: MysqlOptionSources): Readonly<Record<string, unknown>> {
-  const requested = Object.entries({ ...fileOptions, ...resolveOptionSpellings(config) });
+  const requested = Object.entries({ ...fileOptions, ...resolveOptionSpellings(config) }).filter(
+    ([key]) => !encryption || !isPlainFileOption(key),
+  );
   return {
     ...(tls?.required === true && { require_secure_transport: true }),
     ...(tls?.minVersion === "1.3" && { tls_version: "TLSv1.3" }),

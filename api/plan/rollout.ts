@@ -42,7 +42,9 @@ function selectKeyFileFields({ encryption, keyProvider = {} }: PodTemplateFields
 
 /** Serialises the user-controlled parts of a pod. `image` is the resolved MySQL image. */
 export function serializePodTemplateFields(parts: PodTemplateFields, image: string): string {
-  return toCanonicalSpecJson({ ...selectPodTemplateFields(parts), image }) ?? "";
+  // An encrypted pod without this volume writes rows to its data volume in plain text, so it has to restart.
+  const volumes = parts.encryption && { hasTemporaryVolume: true };
+  return toCanonicalSpecJson({ ...selectPodTemplateFields(parts), ...volumes, image }) ?? "";
 }
 
 export interface PodConfiguration {

@@ -43,6 +43,8 @@ export const POD_PATHS = {
   keyringSecret: "/etc/porpoise/keyring",
   /** A memory-backed emptyDir with the plaintext master keys for mysqld. */
   keyring: "/run/keyring",
+  /** In an encrypted cluster: a memory-backed emptyDir for the files that mysqld cannot encrypt. */
+  temporary: "/run/mysql-temporary",
 } as const;
 
 /** The subdirectory of `POD_PATHS.run` that holds the option file for MySQL's client programs. */
@@ -81,5 +83,11 @@ export const POD_ENV = {
 /** A key in a Secret, or in a file from `spec.keyProvider`. */
 export type KeyReference = { readonly secretName: string; readonly key: string } | { readonly file: string };
 
-/** `spec.encryption`, as the agent needs it. */
-export type EncryptionEnv = KeyReference & { readonly binlog: boolean };
+/** A directory in memory, and its capacity. */
+export interface TemporarySpace {
+  readonly directory: string;
+  readonly bytes: number;
+}
+
+/** `spec.encryption`, as the agent needs it. Pods that were created before 0.8.0 have no `temporary`. */
+export type EncryptionEnv = KeyReference & { readonly binlog: boolean; readonly temporary?: TemporarySpace };

@@ -6,6 +6,7 @@
 import { formatQualifiedName, findSwitchoverDenial } from "../../api/kinds/access";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { replicatesFromRemoteCluster, replicatesFromExternalServer } from "../../api/kinds/externalSource";
+import { wouldDecryptRows } from "../../api/plan/encryption";
 import type { ReconcileContext } from "../core/reconciler/context";
 import { buildClusterRef, parseNamespacedClusterName } from "../core/lookups/siteClients";
 import { resolveClusterReference } from "../core/lookups/sourceCluster";
@@ -42,6 +43,8 @@ interface Facts {
   readonly sourceMessage?: string;
   /** The source has named this cluster as the writer, which is the commit point. */
   readonly hasHandedOver?: boolean;
+  /** The source is not encrypted, so it will not replicate from this cluster. */
+  readonly isSourceLeftBehind?: boolean;
   /** What the operation has to wait for before it may change the source's spec. */
   readonly blocker?: string;
 }
@@ -62,8 +65,11 @@ async function readFacts({ kube }: ReconcileContext, situation: OperationSituati
   const blocker = findBlocker(situation.cluster, source);
   if (blocker !== undefined) return { blocker };
   const { state, message } = source.status?.replicaOf ?? {};
-  if (state === "Following") return { hasHandedOver: true };
-  return state === "Writing" && message !== undefined ? { sourceMessage: message.replace(/\.$/, "") } : {};
+  return {
+    ...(wouldDecryptRows(situation.cluster, source) && { isSourceLeftBehind: true }),
+    ...(state === "Following" && { hasHandedOver: true }),
+    ...(state === "Writing" && message !== undefined && { sourceMessage: message.replace(/\.$/, "") }),
+  };
 }
 
 /** The controller's own patches bypass admission, so it checks consent itself in every run. */
@@ -121,8 +127,11 @@ const plannedPromotionProcedure: OperationProcedure<Facts, MoveReplicaOf> = {
       };
     }
     const { name, namespace } = situation.cluster.metadata;
+    const fate = situation.isSourceLeftBehind
+      ? "is read-only. It is not encrypted and therefore does not replicate, so delete it"
+      : "replicates from it";
     const finalOutcome = buildSucceededOutcome(
-      `Promoted ${namespace}/${name}: ${describePromotedCluster(situation)}, and ${source} replicates from it.`,
+      `Promoted ${namespace}/${name}: ${describePromotedCluster(situation)}, and ${source} ${fate}.`,
     );
     return { steps: buildSteps("Succeeded", "Succeeded"), finalOutcome };
   },

@@ -11,6 +11,7 @@ import { MYSQLUSER_KIND, type MySQLUser } from "../../api/kinds/mysqluser";
 import { API_VERSION, resourceNames } from "../../api/kinds/names";
 import { getClusterNamespace } from "../../api/kinds/object";
 import { compareSeries } from "../../api/mysql/versions";
+import { wouldDecryptRows } from "../../api/plan/encryption";
 import { getRunningSeries } from "../../api/plan/upgradeOrder";
 import type { AccountInventory } from "../../api/wire/accountsInspection";
 import { getErrorMessage } from "../../utils/errorMessage";
@@ -79,7 +80,12 @@ export const promotionCheckProcedure: OperationProcedure<Facts, never> = {
       ...situation.resources.flatMap(listResourceProblems),
     ];
     const withNotes = (result: string): string =>
-      [result, ...listSeriesNotes(situation), ...listUndeclaredNotes(situation)].join("\n");
+      [
+        result,
+        ...listSeriesNotes(situation),
+        ...listEncryptionNotes(situation),
+        ...listUndeclaredNotes(situation),
+      ].join("\n");
     if (problems.length > 0)
       return {
         steps: buildStep("Failed"),
@@ -164,6 +170,13 @@ function listSeriesNotes({ cluster, sourceSeries }: CheckSituation): string[] {
     `Note: the source runs MySQL ${sourceSeries}. After the promotion, it replicates only until this cluster uses a feature of ${series}. Upgrade or delete it then.`,
   ];
 }
+
+const listEncryptionNotes = ({ cluster, source }: CheckSituation): string[] =>
+  source && wouldDecryptRows(cluster, source)
+    ? [
+        "Note: the source is not encrypted, so it will not replicate from this cluster, and you cannot fail back.",
+      ]
+    : [];
 
 function listSecretProblems({ cluster, inventory }: CheckSituation): string[] {
   if (typeof inventory === "string") return [`The accounts could not be read: ${inventory}.`];

@@ -10,5 +10,7 @@ export const buildEncryptionOptions = (binlog: boolean): Readonly<Record<string,
   table_encryption_privilege_check: "ON",
   innodb_redo_log_encrypt: "ON",
   innodb_undo_log_encrypt: "ON",
+  // The change buffer holds index entries in the system tablespace, which cannot be encrypted.
+  innodb_change_buffering: "none",
   binlog_encryption: binlog ? "ON" : "OFF",
 });

@@ -1,9 +1,11 @@
 import { expect, test } from "vitest";
-import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
-import { warnEncryptionKeyLoss, validateEncryptionOptions } from "./encryption";
-import { runRule } from "../../test/samples/webhookCluster";
+import type { MySQLCluster, MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
+import { formatValidationProblem } from "../../api/kinds/problem";
+import { rejectEncryptedSource, warnEncryptionKeyLoss, validateEncryptionOptions } from "./encryption";
+import { reviewClusterChange } from "./validate";
+import { buildShopCluster as build, runRule } from "../../test/samples/webhookCluster";
 
-const encryption: MySQLClusterSpec["encryption"] = { keyring: { secretName: "vault" } };
+const encryption = { keyring: { secretName: "vault" } };
 
 test("warns about losing the encryption key only on creation", () => {
   expect(runRule(warnEncryptionKeyLoss, { encryption })).toEqual([
@@ -21,4 +23,26 @@ test("rejects options that would disable encryption", () => {
   expect(validate({ encryption, config: { innodb_file_per_table: 0 } })).toHaveLength(1);
   expect(validate({ encryption, config: { innodb_undo_log_encrypt: "ON" } })).toEqual([]);
   expect(validate({ config: { default_table_encryption: "OFF" } })).toEqual([]);
+});
+
+test("an existing cluster stays editable with settings that its pods now ignore", () => {
+  const spec = { encryption: { ...encryption, binlog: false }, config: { tmpdir: "/data/tmp" } };
+  const listErrors = (previous?: MySQLCluster) =>
+    reviewClusterChange(build({ ...spec, instances: 5 }), previous)
+      .filter(({ severity }) => severity === "error")
+      .map(formatValidationProblem);
+  expect(listErrors()).toEqual([
+    "spec.encryption.binlog: would store every changed row in plain text; got false. Remove it.",
+    "spec.config.tmpdir: could write rows to disk in plain text despite spec.encryption. Remove it.",
+  ]);
+  expect(listErrors(build(spec))).toEqual([]);
+});
+
+test("a plain cluster may name an encrypted source only to hand over to it", () => {
+  const facts = { encryptedSources: [{ path: ["spec", "replicaOf", "cluster"], name: "green" }] };
+  const next = build({ replicaOf: { cluster: "green" } });
+  expect(rejectEncryptedSource({ next, facts }).map(formatValidationProblem)).toEqual([
+    "spec.replicaOf.cluster: is encrypted, and this cluster would store its rows in plain text; got green. Set spec.encryption.",
+  ]);
+  expect(rejectEncryptedSource({ next, previous: build({}), facts })).toMatchObject([{ severity: "advice" }]);
 });

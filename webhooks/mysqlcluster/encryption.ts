@@ -1,6 +1,8 @@
-/** Warnings about `spec.encryption`, and rejection of options that would disable it. */
+/** Warnings about `spec.encryption`, and rejection of settings that would store rows in plain text. */
 import { toBareOptionName } from "../../api/mysql/options";
+import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { createAdvice, rejectField, type ValidationProblem } from "../../api/kinds/problem";
+import { isPlainFileOption } from "../../api/plan/encryption";
 import type { ClusterAdmissionChange } from "./rule";
 
 const PATH = ["spec", "encryption"] as const;
@@ -38,4 +40,38 @@ export function validateEncryptionOptions({ next: { spec } }: ClusterAdmissionCh
         remedy: "Remove it.",
       });
     });
+}
+
+/** An existing cluster keeps working with such an option, because it is ignored (`collectRequestedOptions`). */
+export function rejectPlainFileOptions({ spec }: MySQLCluster): ValidationProblem[] {
+  if (spec.encryption === undefined) return [];
+  return Object.keys(spec.config ?? {})
+    .filter(isPlainFileOption)
+    .map((key) =>
+      rejectField(["spec", "config", key], "could write rows to disk in plain text despite spec.encryption", {
+        remedy: "Remove it.",
+      }),
+    );
+}
+
+/** The field is immutable, so an existing cluster keeps it. Its pods ignore the value. */
+export function rejectPlainBinlogs({ next, previous }: ClusterAdmissionChange): ValidationProblem[] {
+  if (previous !== undefined || next.spec.encryption?.binlog !== false) return [];
+  const problem = "would store every changed row in plain text";
+  return [rejectField([...PATH, "binlog"], problem, { got: "false", remedy: "Remove it." })];
+}
+
+/** An existing cluster may name an encrypted source in order to hand over to it. It receives no rows afterwards. */
+export function rejectEncryptedSource({ previous, facts }: ClusterAdmissionChange): ValidationProblem[] {
+  return (facts.encryptedSources ?? []).map(({ path, name }) =>
+    previous === undefined
+      ? rejectField(path, "is encrypted, and this cluster would store its rows in plain text", {
+          got: name,
+          remedy: "Set spec.encryption.",
+        })
+      : createAdvice(
+          path,
+          `${name} is encrypted, so this cluster can hand over to it but cannot replicate from it.`,
+        ),
+  );
 }

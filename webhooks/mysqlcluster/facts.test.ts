@@ -10,9 +10,14 @@ const CLASSES = [
   { metadata: { name: "local", annotations: { "storageclass.kubernetes.io/is-default-class": "true" } } },
 ];
 const OTHER = buildShopCluster({}, { metadata: { name: "shop-eu" } });
+const ENCRYPTED = { encryption: { keyring: { secretName: "key" } } };
 const OBJECTS: Readonly<Record<string, unknown>> = {
   "StorageClass fast": CLASSES[0],
   "MySQLCluster retail/dc2": {},
+  "MySQLCluster retail/vault": buildShopCluster(ENCRYPTED, { metadata: { name: "vault" } }),
+  "MySQLCluster platform/vault": buildShopCluster(ENCRYPTED, {
+    metadata: { name: "vault", namespace: "platform" },
+  }),
   "MySQLCluster retail/shop-eu": OTHER,
   "MySQLCluster platform/main": { spec: { allowedNamespaces: ["sales"] } },
 };
@@ -64,6 +69,15 @@ test("reads the allowed namespaces of a cluster in another namespace", async () 
   const spec = { replicaOf: { cluster: "main", namespace: "platform" } };
   const { accessTargets } = await readFacts(spec);
   expect(accessTargets).toEqual({ "MySQLCluster platform/main": { spec: { allowedNamespaces: ["sales"] } } });
+});
+
+test.each<[string, MySQLClusterSpec, number]>([
+  ["a plain replica cluster", { replicaOf: { cluster: "vault" } }, 1],
+  ["a plain clone", { bootstrap: { clone: { cluster: "vault" } } }, 1],
+  ["an encrypted replica cluster", { ...ENCRYPTED, replicaOf: { cluster: "vault" } }, 0],
+  ["a namespace that it does not allow", { replicaOf: { cluster: "vault", namespace: "platform" } }, 0],
+])("looks for an encrypted source on behalf of %s", async (_, spec, count) => {
+  expect((await readFacts(spec)).encryptedSources ?? []).toHaveLength(count);
 });
 
 test("reads only the objects that a rule needs, each once", async () => {

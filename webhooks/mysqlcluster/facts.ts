@@ -1,6 +1,8 @@
 /** Reads the Kubernetes objects that the MySQLCluster rules need for a given change. */
 import type { AccessTarget } from "../../api/kinds/access";
 import { readSignedApprovals } from "../../api/wire/signedApprovals";
+import { allowsNamespace } from "../../api/kinds/allowedNamespaces";
+import { wouldDecryptRows } from "../../api/plan/encryption";
 import { hasSpecValueChanged } from "../../api/plan/diff";
 import { hasPerNodeProxies } from "../../api/plan/proxyPlacement";
 import { applyClusterDefaults, type MySQLCluster } from "../../api/kinds/mysqlcluster";
@@ -55,6 +57,13 @@ export async function readClusterAdmissionFacts(
       ? [[`${kind} ${namespace}/${name}`, object as AccessTarget] as const]
       : [],
   );
+  const encryptedSources = found.flatMap(({ reference: { kind, path, name }, object }) => {
+    const source = kind === "MySQLCluster" && (object as MySQLCluster | null | undefined);
+    // The answer must reveal nothing about a cluster that does not allow this namespace.
+    return source && wouldDecryptRows(source, next) && allowsNamespace(source, next.metadata.namespace)
+      ? [{ path, name }]
+      : [];
+  });
   const approvals = readSignedApprovals(next, reader.approvalKey);
   return {
     ...(storageClass && { storageClass }),
@@ -63,6 +72,7 @@ export async function readClusterAdmissionFacts(
     ...restoreFacts,
     ...(kubernetesMinor !== undefined && { kubernetesMinor }),
     ...(targets.length > 0 && { accessTargets: Object.fromEntries(targets) }),
+    ...(encryptedSources.length > 0 && { encryptedSources }),
     ...(approvals.length > 0 && { approvals }),
     ...losingAccess,
     ...related,

@@ -8,7 +8,7 @@ import { POD_PATHS } from "../../api/wire/paths";
 export const RESERVED_CONTAINER_NAMES: readonly string[] = ["mysql", "porpoise", "exporter", "logs"];
 export const RESERVED_VOLUME_NAMES: readonly string[] = [
   ...["data", "bin", "run", "tmp", "config", "tls", "agent-tls", "secrets", "packages"],
-  ...["keyring", "keyring-secret"],
+  ...["keyring", "keyring-secret", "mysql-temporary"],
 ];
 export const RESERVED_CONTAINER_PORTS: readonly number[] = [
   MYSQL_PORT,
@@ -36,7 +36,7 @@ const MYSQL_DIRECTORIES: readonly string[] = [POD_PATHS.run, POD_PATHS.tmp, POD_
 export const RESERVED_IN_MEMBER_PODS: ReservedPodNames = {
   containers: RESERVED_CONTAINER_NAMES,
   volumes: RESERVED_VOLUME_NAMES,
-  folders: [...OPERATOR_DIRECTORIES, ...MYSQL_DIRECTORIES, POD_PATHS.data],
+  folders: [...OPERATOR_DIRECTORIES, ...MYSQL_DIRECTORIES, POD_PATHS.data, POD_PATHS.temporary],
 };
 /** Applies to backup and restore Jobs. */
 export const RESERVED_IN_JOB_PODS: ReservedPodNames = {

@@ -2,7 +2,7 @@
 import type { AccessApproval, AccessTarget } from "../../api/kinds/access";
 import type { BackupResourceView } from "../../api/plan/bootstrapSource";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
-import type { ValidationProblem } from "../../api/kinds/problem";
+import type { FieldPath, ValidationProblem } from "../../api/kinds/problem";
 import type { DataClaim } from "../../api/plan/dataOrigin";
 import type { ReferencedCluster } from "../common/cluster";
 
@@ -21,6 +21,8 @@ export interface ClusterAdmissionFacts {
   readonly similarClusters?: readonly Pick<MySQLCluster, "metadata" | "spec">[];
   /** The clusters and stores that this one names with a namespace, by "kind namespace/name". */
   readonly accessTargets?: Readonly<Record<string, AccessTarget>>;
+  /** The encrypted clusters that this unencrypted one replicates or clones, with the field that names them. */
+  readonly encryptedSources?: readonly { readonly path: FieldPath; readonly name: string }[];
   /** What the author of this request has approved. */
   readonly approvals?: readonly AccessApproval[];
   /** If namespaces are removed from this cluster's lists: the clusters in them, and possibly others. */

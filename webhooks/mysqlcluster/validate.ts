@@ -12,7 +12,13 @@ import { validateMysqlConfig } from "./config";
 import { validateContainersAndVolumes } from "./containers";
 import { validateFinalBackup } from "./deletion";
 import { warnEphemeralStorage, validateEmptyDir } from "./emptyDir";
-import { warnEncryptionKeyLoss, validateEncryptionOptions } from "./encryption";
+import {
+  rejectEncryptedSource,
+  rejectPlainBinlogs,
+  rejectPlainFileOptions,
+  warnEncryptionKeyLoss,
+  validateEncryptionOptions,
+} from "./encryption";
 import { validateGroupReplication } from "./groupReplication";
 import { warnStatementLogging, validateLogOptionConflicts, validateAuditUsers } from "./logs";
 import { describeMaintenance } from "./maintenance";
@@ -126,6 +132,9 @@ const WEBHOOK_ONLY_RULES: readonly ClusterAdmissionRule[] = [
   validateCollationAgainstFiles,
   rejectNewMissingVaultTemplates,
   rejectIgnoredRestore,
+  rejectEncryptedSource,
+  rejectPlainBinlogs,
+  (change) => findNewProblems(rejectPlainFileOptions, change),
   (change) => findNewProblems(validateAddresses, change),
   (change) => findNewProblems(validateArchiveRetention, change),
 ];

@@ -1,7 +1,11 @@
 /** Rejects grants that exceed their scope, or would let an account bypass fencing or modify the grant tables. */
 import { listGrants, type MySQLUser, type MySQLUserGrant } from "../../api/kinds/mysqluser";
 import { rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
-import { findPrivilegeViolation, writesAccountDatabases } from "../../api/mysql/grantRules";
+import {
+  findPrivilegeViolation,
+  PLAIN_TABLE_PRIVILEGE,
+  writesAccountDatabases,
+} from "../../api/mysql/grantRules";
 import { ALL_PRIVILEGES, DATABASE_PRIVILEGES, normalisePrivilegeName } from "../../api/mysql/privilegeNames";
 import type { AdmissionChange } from "../common/admission";
 import type { UserAdmissionFacts } from "./facts";
@@ -25,6 +29,10 @@ function validatePrivilege(got: string, scope: string, at: FieldPath): Validatio
   const violation = findPrivilegeViolation(got, scope);
   if (violation === undefined) return [];
   const name = normalisePrivilegeName(got);
+  if (name === PLAIN_TABLE_PRIVILEGE)
+    return [
+      rejectField(at, "is not allowed, because it can bypass spec.encryption", { got, remedy: "Remove it." }),
+    ];
   if (violation === "unsafe")
     return [
       rejectField(at, "is not allowed, because it can bypass the fencing that prevents split brain", {

@@ -51,6 +51,11 @@ const DENIED: Case[] = [
     },
     expected: unsafePrivilege("clone_admin", 1),
   },
+  {
+    spec: grant("*.*", "TABLE_ENCRYPTION_ADMIN"),
+    expected:
+      "spec.grants[0].privileges: is not allowed, because it can bypass spec.encryption; got TABLE_ENCRYPTION_ADMIN. Remove it.",
+  },
   { spec: grant("*.*", "ALL"), expected: unsafePrivilege("ALL on *.*") },
   { spec: grant("*.*", "all  privileges"), expected: unsafePrivilege("all privileges on *.*") },
   { spec: grant("mysql.*", "UPDATE"), expected: reservedScope("mysql.*") },

@@ -3,7 +3,8 @@
  * of who enabled them. The logs that `spec.logs` selects are printed, and their rotated files are deleted
  * once they have been read.
  */
-import { readFile } from "node:fs/promises";
+import { readFile, statfs } from "node:fs/promises";
+import { dirname } from "node:path";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import type { LogOutputSettings } from "../../../api/wire/intent";
 import { replaceFileAtomically } from "../../../utils/replaceFile";
@@ -44,6 +45,9 @@ const LIMITS: QueryLogLimits = {
   maxFileBytes: 64 * 1024 ** 2,
   maxEntries: 100,
 };
+
+/** A file is rotated earlier on a small file system, such as an encrypted member's directory in memory. */
+const MAX_FILE_SHARE = 1 / 32;
 
 export interface QueryLogWatcherDependencies extends QueryLogPrinterDependencies {
   readonly getSettings: () => LogOutputSettings | undefined;
@@ -126,7 +130,9 @@ export class QueryLogWatcher {
   private async rotateIfLarge(kind: QueryLogKind, path: string): Promise<void> {
     const { mysqld, labels, print, log } = this.dependencies;
     const size = await readLogSizeOrReopen(kind, path, mysqld);
-    if (size < this.limits.maxFileBytes) return;
+    const { blocks, bsize } = await statfs(dirname(path));
+    // /dev reports no capacity on some systems.
+    if (size < Math.min(this.limits.maxFileBytes, blocks * bsize * MAX_FILE_SHARE || Infinity)) return;
     const missed = (await this.printedLogs.get(kind)?.follower.countBytesLostByRotation()) ?? 0;
     await rotateQueryLog(kind, path, mysqld);
     log.info({ path, size }, "rotated a MySQL log file");

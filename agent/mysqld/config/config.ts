@@ -5,7 +5,7 @@
  * Each of Porpoise's options protects an invariant or avoids a MySQL pitfall, and users cannot change them
  * (api/mysql/reservedOptions.ts).
  */
-import { dirname, join } from "node:path";
+import { dirname, join, relative } from "node:path";
 import { toBareOptionName } from "../../../api/mysql/options";
 import { DISABLED_STORAGE_ENGINES, DEFAULT_SQL_MODE } from "../../../api/mysql/initialData";
 import { parseMysqlSize } from "../../../api/kinds/quantity";
@@ -14,6 +14,7 @@ import { filterUserMyCnf } from "./filterUserConfig";
 import { computeMemoryDefaults } from "./memoryDefaults";
 import { computeConnectionLimits } from "../connections/ownConnections";
 import type { ManagedMysqldOptions, MysqlPaths } from "../options";
+import type { TemporarySpace } from "../../../api/wire/paths";
 import { getMyCnfOption } from "./userOption";
 
 /** The barrier waits 10^18 ms: larger values risk an overflow in the server. */
@@ -84,10 +85,29 @@ export type MyCnfInput = Pick<
   | "config"
   | "isOutsidePod"
   | "cpuCount"
+  | "encryption"
 >;
+
+/** Keeps the files that MySQL cannot encrypt off an encrypted member's volume (api/plan/encryption.ts). */
+function buildTemporarySpaceOptions(
+  { directory, bytes }: TemporarySpace,
+  datadir: string,
+): Readonly<Record<string, string>> {
+  // This file holds the undo log of temporary tables, and never shrinks. Its path must be relative.
+  const undoFile = `${relative(datadir, directory)}/ibtmp1:12M:autoextend:max:${Math.floor(bytes / 4 / 2 ** 20)}M`;
+  return {
+    tmpdir: directory,
+    innodb_temp_tablespaces_dir: directory,
+    innodb_temp_data_file_path: undoFile,
+    log_output: "FILE",
+    slow_query_log_file: join(directory, "slow.log"),
+    general_log_file: join(directory, "general.log"),
+  };
+}
 
 function buildReservedOptions(input: MyCnfInput): Readonly<Record<string, string>> {
   const { paths } = input;
+  const temporary = input.encryption?.temporary;
   return {
     datadir: paths.datadir,
     socket: paths.socket,
@@ -147,6 +167,7 @@ function buildReservedOptions(input: MyCnfInput): Readonly<Record<string, string
     loose_rpl_semi_sync_source_wait_point: "AFTER_SYNC",
     loose_rpl_semi_sync_replica_enabled: "OFF",
     ...(paths.serverTls === undefined ? {} : buildTlsFileOptions(paths.serverTls)),
+    ...(temporary && buildTemporarySpaceOptions(temporary, paths.datadir)),
     ...input.config,
   };
 }

@@ -9,6 +9,7 @@ import { getErrorMessage } from "../../../utils/errorMessage";
 import { parseGtidSet } from "../../../api/mysql/gtid";
 import { buildPolicyExemptionSql, buildNonExemptAccountsQuery } from "../credentials/accountPolicies";
 import { encryptExistingData, rotateMasterKey } from "../storage/encryptData";
+import { excludeMemoryFromCoreDumps, removePlainFiles } from "../storage/plainFiles";
 import { closeMysqldToClients } from "../clients/gate";
 import { readLastGoodConfig, saveLastGoodConfig, readStartupUserConfig } from "../config/lastGoodOptions";
 import { applyMysqlSeriesOptions } from "../config/seriesOptions";
@@ -33,6 +34,7 @@ interface StartupStep {
 }
 
 const COMMON_STEPS: readonly StartupStep[] = [
+  { activity: "excluding memory from core dumps", run: excludeMemoryFromCoreDumps },
   // Before encryption: a plain `mysql` tablespace is the evidence that an earlier release skipped this step.
   {
     activity: "updating the restored accounts",
@@ -44,6 +46,7 @@ const COMMON_STEPS: readonly StartupStep[] = [
     activity: "encrypting the data",
     run: async (server) => server.keyring && encryptExistingData(server, await hasServedCluster(server)),
   },
+  { activity: "removing unencrypted temporary files and query logs", run: removePlainFiles },
   { activity: "exempting the agent's accounts from password policies", run: exemptOwnAccounts },
   { activity: "setting the options of this MySQL series", run: applyMysqlSeriesOptions },
   { activity: "reading the withdrawn accounts", run: (server) => server.withdrawals.onMysqldStarted() },

@@ -11,7 +11,7 @@ import { getErrorMessage } from "../../../utils/errorMessage";
 import { SET_SESSION_OPTIONS_SQL } from "../connections/connect";
 import { redactMysqlError, type MysqldServer } from "../server";
 import { isStatementRejected, type MysqlSession } from "../connections/session";
-import { readTablespaceEncryption } from "./tablespaces";
+import { PLAIN_DATABASES, readTablespaceEncryption } from "./tablespaces";
 import { runUnloggedOnFencedServer, withBinlogDisabled } from "../connections/unlogged";
 import { DROP_TRIAL_TABLE_SQL, rebuildTable } from "./rebuildTable";
 
@@ -37,8 +37,7 @@ const WRITE_MARKER = [
 /** Each query returns a `name` column. The query for tables also returns `db`. */
 const UNENCRYPTED_QUERIES = {
   readOnly: `SELECT name name FROM ${MARKER_TABLE} WHERE CAST(name AS BINARY) IN (SELECT CAST(schema_name AS BINARY) FROM information_schema.schemata)`,
-  databases:
-    "SELECT schema_name name FROM information_schema.schemata WHERE default_encryption = 'NO' AND schema_name NOT IN ('mysql', 'information_schema', 'performance_schema')",
+  databases: `SELECT schema_name name FROM ${PLAIN_DATABASES}`,
   tablespaces:
     "SELECT name name FROM information_schema.innodb_tablespaces WHERE space_type = 'General' AND encryption = 'N' AND name <> 'mysql'",
   tables:
@@ -59,8 +58,8 @@ export type UnencryptedDatabaseObjects = Readonly<
 >;
 
 /**
- * Encrypts everything that MySQL can encrypt, and checks the result in the tablespaces. After one complete
- * run it does nothing, so a table that root later creates with ENCRYPTION='N' stays as it is.
+ * Encrypts everything that MySQL can encrypt, and checks the result in the tablespaces. It runs at every start
+ * that finds a plain table or database, so a rolling restart repairs a cluster without blocking its writers.
  *
  * @param hasServed the cluster already serves these data. A table that cannot be encrypted is then reported
  * and does not keep the member closed, because only an open cluster lets the user correct it.
@@ -68,11 +67,8 @@ export type UnencryptedDatabaseObjects = Readonly<
  */
 export async function encryptExistingData(server: MysqldServer, hasServed: boolean): Promise<void> {
   const session = server.session("control");
-  if (
-    !(await isMysqlTablespaceUnencrypted(session)) &&
-    (await session.query(MARKER_EXISTS_QUERY)).length === 0
-  )
-    return;
+  server.tablespaces = await readTablespaceEncryption(session);
+  if (server.tablespaces.plain === 0 && (await session.query(MARKER_EXISTS_QUERY)).length === 0) return;
   const [rejected] = await withBinlogDisabled(server, () => alterPlainData(server, session));
   server.encryptionError = rejected;
   server.tablespaces = await readTablespaceEncryption(session);

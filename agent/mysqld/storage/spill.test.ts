@@ -67,6 +67,12 @@ test.each([
     buildSample(900, { 7: 1 }, { 7: 850, 8: 20 }),
     "CONNECTION 7",
   ],
+  [
+    "kills the largest of many connections whose temporary tables together hold the space",
+    buildSample(900, {}, { 7: 250, 8: 300, 9: 280 }),
+    buildSample(900, {}, { 7: 250, 8: 300, 9: 280 }),
+    "CONNECTION 8",
+  ],
 ])("the temporary space limit %s", (_, before, after, expected) => {
   const found = selectTemporarySpaceOffender(before, after);
   expect(found && `${found.scope} ${found.id}`).toBe(expected);

@@ -2,7 +2,7 @@
  * Limits the temporary files of large sorts and transactions. They are on the data volume, because on the
  * node's disk they could get the pod evicted. mysqld does not limit them, and a full volume stops all
  * commits. They may therefore use only as much space as remains free; a statement that exceeds that is
- * killed.
+ * killed. An encrypted member has them in memory, where a full directory fails large commits.
  */
 import { readdir, readFile, readlink, stat } from "node:fs/promises";
 import { join } from "node:path";
@@ -26,6 +26,8 @@ const MIN_GROWTH_BYTES = 2 ** 20;
  * Measuring the temporary files takes milliseconds, so it is done only after free space drops by this much.
  */
 const STEP_BYTES = 64 * 2 ** 20;
+/** This much of a directory in memory is kept free for commits and for replication. */
+const MIN_FREE_MEMORY_SHARE = 1 / 4;
 const BLOCK_BYTES = 512;
 const QUERY_TIMEOUT_MS = 2_000;
 
@@ -48,8 +50,8 @@ export interface SessionKillTarget {
 }
 
 /**
- * Selects a session that holds more than half of the temporary space, or that causes more than half of its
- * growth. Returns undefined if none dominates or nothing is growing: a large but idle transaction does no
+ * Selects the session with the largest temporary tables if such tables hold more than half of the temporary space,
+ * or else one that causes more than half of its growth. Returns undefined if none dominates or nothing is growing: a large but idle transaction does no
  * further harm.
  */
 export function selectTemporarySpaceOffender(
@@ -59,7 +61,8 @@ export function selectTemporarySpaceOffender(
   const [holder] = [...after.tempTablesByConnection]
     .map(([id, bytes]) => ({ id, bytes }))
     .sort((a, b) => b.bytes - a.bytes);
-  if (holder !== undefined && holder.bytes > after.bytes / 2) return { id: holder.id, scope: "CONNECTION" };
+  const heldBytes = [...after.tempTablesByConnection.values()].reduce((sum, bytes) => sum + bytes, 0);
+  if (holder !== undefined && heldBytes > after.bytes / 2) return { id: holder.id, scope: "CONNECTION" };
   const growth = after.bytes - before.bytes;
   if (growth < MIN_GROWTH_BYTES) return undefined;
   // The counters include writes to other files, so the best match is chosen instead of the busiest session.
@@ -72,6 +75,9 @@ export function selectTemporarySpaceOffender(
   return writer && { id: writer.id, scope: "QUERY" };
 }
 
+const getTemporaryDirectory = ({ options }: MysqldServer): string =>
+  options.encryption?.temporary?.directory ?? getMysqldTmpdir(options.paths);
+
 /** Enforces the limit for as long as the agent runs. Errors are logged. */
 export function limitTemporaryFiles(server: MysqldServer): void {
   let seenFree = 0;
@@ -81,8 +87,10 @@ export function limitTemporaryFiles(server: MysqldServer): void {
     const { runningPid: pid, options } = server;
     if (pid === undefined) return;
     // The data directory is on the same volume, but may be missing while mysqld initialises it.
-    const free = await readFreeDiskBytes(getMysqldTmpdir(options.paths));
+    const free = await readFreeDiskBytes(getTemporaryDirectory(server));
     dueAt = performance.now() + Math.min(MAX_CHECK_INTERVAL_MS, free / 4 / MAX_BYTES_PER_MS);
+    const memory = options.encryption?.temporary;
+    if (memory) return free < memory.bytes * MIN_FREE_MEMORY_SHARE ? killOffender(server, pid) : undefined;
     if (free > seenFree - STEP_BYTES) {
       seenFree = Math.max(seenFree, free);
       return;
@@ -112,8 +120,9 @@ async function killOffender(server: MysqldServer, pid: number): Promise<void> {
     const found = selectTemporarySpaceOffender(before, after);
     if (found === undefined) continue;
     await server.session("spill").query(`KILL ${found.scope} ${found.id}`, QUERY_TIMEOUT_MS);
-    const message =
-      "killed a statement because temporary files were using more space than is left on the data volume";
+    const message = server.options.encryption?.temporary
+      ? "killed a statement because temporary files were filling their directory in memory"
+      : "killed a statement because temporary files were using more space than is left on the data volume";
     server.options.log(message, { connection: found.id, bytes: after.bytes });
     return;
   }
@@ -152,14 +161,14 @@ async function readBytesWritten(pid: number, thread: unknown): Promise<number> {
   return Number(/^wchar: (\d+)$/m.exec(text)?.[1] ?? 0);
 }
 
-async function measureTemporaryBytes({ options: { paths } }: MysqldServer, pid: number): Promise<number> {
-  const directory = `${getMysqldTmpdir(paths)}/`;
+async function measureTemporaryBytes(server: MysqldServer, pid: number): Promise<number> {
+  const directory = `${getTemporaryDirectory(server)}/`;
   // mysqld deletes such a file as soon as it has opened it, so only its open files show it.
   const isSpilled = async (file: string): Promise<boolean> =>
     (await readlink(file).catch(() => "")).startsWith(directory);
   const [files, tablespaces] = await Promise.all([
     measureDirectory(`/proc/${pid}/fd`, isSpilled),
-    measureDirectory(join(paths.datadir, "#innodb_temp")),
+    measureDirectory(join(server.options.paths.datadir, "#innodb_temp")),
   ]);
   return files + tablespaces;
 }

@@ -9,16 +9,21 @@ const TIMEOUT_MS = 120_000;
 /** The query visits every data file, so the pause after it is at least this multiple of its duration. */
 const PAUSE_FACTOR = 50;
 
+/** New tables in these databases would be plain. MySQL does not allow altering its own databases. */
+export const PLAIN_DATABASES =
+  "information_schema.schemata WHERE default_encryption = 'NO' AND schema_name NOT IN ('mysql', 'information_schema', 'performance_schema')";
+
 /**
- * MySQL cannot encrypt the system and temporary tablespaces, so a table in the system tablespace is listed
+ * MySQL cannot encrypt the system tablespace, so a table in the system tablespace is listed
  * under its own name. Undo tablespaces follow innodb_undo_log_encrypt, which is on the command line.
  */
 const PLAIN_TABLESPACES = `SELECT name name FROM information_schema.innodb_tablespaces WHERE encryption = 'N' AND space_type IN ('General', 'Single')
-  UNION ALL SELECT name FROM information_schema.innodb_tables WHERE space_type = 'System' AND name LIKE '%/%'`;
+  UNION ALL SELECT name FROM information_schema.innodb_tables WHERE space_type = 'System' AND name LIKE '%/%'
+  UNION ALL SELECT CONCAT(schema_name, '/*') COLLATE utf8mb3_general_ci FROM ${PLAIN_DATABASES}`;
 
 /** @throws the server's error */
 export async function readTablespaceEncryption(
-  session: MysqlSession,
+  session: Pick<MysqlSession, "query">,
   timeoutMs?: number,
 ): Promise<TablespaceEncryption> {
   const names = (await session.query(PLAIN_TABLESPACES, timeoutMs)).map(({ name }) => String(name));

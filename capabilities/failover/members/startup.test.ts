@@ -26,7 +26,7 @@ test.each([
     "False",
     "one instance has plain tablespaces",
     [undefined, PARTIAL],
-    /shop-1 stores shop\/a and 39 more .*table is full/,
+    /shop-1 stores shop\/a and 39 more .*table is full.*kubectl porpoise restart shop -n /,
   ],
   ["Unknown", "an agent has not checked yet", [COMPLETE, { keyring: {} }], /of shop-1 have not/],
   ["Unknown", "an instance does not answer", [undefined, COMPLETE], /of shop-0 have not/],

@@ -40,7 +40,8 @@ const describeCloneWait = ({ name, cause }: MemberStatus): string =>
 function buildEncryptedCondition({ members, cluster }: ClusterStatusContext): ConditionFinding {
   const findings = members.statuses.flatMap(describePlainTablespaces);
   if (findings.length > 0) {
-    const remedy = "Run ALTER TABLE or ALTER TABLESPACE with ENCRYPTION='Y' on the primary.";
+    const { name, namespace } = cluster.metadata;
+    const remedy = `An instance encrypts its databases and tables when it starts. Run: kubectl porpoise restart ${name} -n ${namespace}`;
     return falseCondition("Encrypted", "PlainTablespaces", `${findings.join(" ")} ${remedy}`);
   }
   const withData = members.all.filter(({ kind }) => kind !== "witness");

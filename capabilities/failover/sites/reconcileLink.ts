@@ -175,7 +175,7 @@ async function resolveClusterSource(
   const { cluster, kube, namespace } = context;
   const site = await (peerRef ? findLocalSourceCluster(context, peerRef) : findRemoteSourceCluster(context));
   if ("waitsFor" in site) return { waitsFor: site.waitsFor, isRefused: site.denial !== undefined };
-  const incompatibility = site.cluster && findReplicationSourceBlocker(site.cluster);
+  const incompatibility = site.cluster && findReplicationSourceBlocker(site.cluster, cluster);
   if (incompatibility !== undefined) return { waitsFor: incompatibility, isRefused: true };
   const { store: wanted } = cluster.spec.replicaOf ?? {};
   const named = wanted === undefined ? undefined : findClusterBackupStore(cluster, wanted);

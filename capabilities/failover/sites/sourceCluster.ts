@@ -1,4 +1,6 @@
 /** Identifies and validates a replication source in the same Kubernetes cluster. Pure. */
+import { formatQualifiedName } from "../../../api/kinds/access";
+import { wouldDecryptRows } from "../../../api/plan/encryption";
 import { readForcedDemotion } from "../../../api/kinds/deposed";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { replicatesFromRemoteCluster, replicatesFromExternalServer } from "../../../api/kinds/externalSource";
@@ -25,9 +27,16 @@ export function readLocalPeerCluster({
   );
 }
 
-/** Returns a `waitsFor` phrase if the cluster cannot be a replication source. */
-export function findReplicationSourceBlocker({ metadata, spec }: MySQLCluster): string | undefined {
-  const sourceName = `${metadata.namespace}/${metadata.name}`;
+/** Returns a `waitsFor` phrase if the cluster cannot be the replication source of `replica`. */
+export function findReplicationSourceBlocker(
+  source: MySQLCluster,
+  replica: MySQLCluster,
+): string | undefined {
+  const { spec, status } = source;
+  const sourceName = formatQualifiedName(source);
+  // An unencrypted writer needs its link to hand over to its encrypted replica cluster. That link sends no rows.
+  if (wouldDecryptRows(source, replica) && status?.replicaOf?.source !== formatQualifiedName(replica))
+    return `this cluster to be replaced by one with spec.encryption (it would store the rows of the encrypted ${sourceName} in plain text)`;
   // Commits that an async source loses in a failover would remain on the replica unnoticed.
   if (spec.topology === "async")
     return `${sourceName} to use topology raft (with async, it can lose transactions that were already replicated)`;

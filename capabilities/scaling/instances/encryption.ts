@@ -1,7 +1,11 @@
 /** The additional environment and volumes of an encrypted cluster's pods, and their wait for a key file. */
 import type { V1EnvVar } from "@kubernetes/client-node";
 import type { DeclaredMember } from "../../../api/kinds/members";
-import { POD_ENV, type EncryptionEnv } from "../../../api/wire/paths";
+import { canonicaliseQuantity } from "../../../api/kinds/quantity";
+import type { MyCnfOptions } from "../../../api/plan/effectiveOptions";
+import { computeTemporarySpaceBytes } from "../../../api/plan/encryption";
+import { getUsableMemory } from "../../../api/plan/resize";
+import { POD_ENV, POD_PATHS, type EncryptionEnv } from "../../../api/wire/paths";
 import type { Pod } from "../../../lib/kube/objects";
 import type { DefaultedCluster } from "../../core/cluster/cluster";
 import {
@@ -10,7 +14,7 @@ import {
   toKeyReference,
 } from "../../core/cluster/pods/keyring";
 import type { PodProblem } from "../../core/cluster/pods/podProblem";
-import type { PodVolumes } from "../../core/cluster/pods/volumes";
+import { mountWritable, type PodVolumes } from "../../core/cluster/pods/volumes";
 
 interface EncryptionParts {
   readonly env: readonly V1EnvVar[];
@@ -21,14 +25,24 @@ interface EncryptionParts {
 export function buildPodEncryptionSettings(
   { spec }: DefaultedCluster,
   { kind }: DeclaredMember,
+  options: MyCnfOptions,
 ): EncryptionParts {
   if (spec.encryption === undefined || kind === "witness") return { env: [], volumes: [] };
-  const { keyring, binlog = true } = spec.encryption;
-  const reference = toKeyReference(keyring);
-  const settings: EncryptionEnv = { ...reference, binlog };
+  const reference = toKeyReference(spec.encryption.keyring);
+  const bytes = computeTemporarySpaceBytes(getUsableMemory(spec.resources), options);
+  const settings: EncryptionEnv = {
+    ...reference,
+    binlog: true,
+    temporary: { directory: POD_PATHS.temporary, bytes },
+  };
+  const emptyDir = { medium: "Memory", sizeLimit: canonicaliseQuantity(`${bytes / 2 ** 20}Mi`) };
   return {
     env: [{ name: POD_ENV.encryption, value: JSON.stringify(settings) }],
-    volumes: [...buildKeyringSecretVolumes(reference), KEYRING_MEMORY_VOLUME],
+    volumes: [
+      ...buildKeyringSecretVolumes(reference),
+      KEYRING_MEMORY_VOLUME,
+      mountWritable({ name: "mysql-temporary", emptyDir }, POD_PATHS.temporary),
+    ],
   };
 }
 

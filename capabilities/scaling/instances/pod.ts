@@ -181,7 +181,7 @@ function mergeAntiAffinity(
 function buildMysqlContainer(input: MemberPodInput): BundleContainerDefinition {
   const { cluster, member } = input;
   const own = buildMysqlResources(cluster);
-  const encryption = buildPodEncryptionSettings(cluster, member);
+  const encryption = buildPodEncryptionSettings(cluster, member, input.options);
   return {
     name: "mysql",
     imageComponent: "engine",

@@ -111,7 +111,7 @@ const ACTION_BY_REASON: Readonly<Record<ClusterReason, string>> = {
   StartupFailed: `correct the option, key, table or volume that the error names; for the full error, run: ${SHOW_LOGS}`,
   OutOfMemory: "raise spec.resources.limits.memory",
   SuspectKey: "save the exact key, and rotate to a random one",
-  PlainTablespaces: "encrypt or drop the listed tables",
+  PlainTablespaces: "restart the cluster, or drop the listed tables",
   FinalBackup: `wait for the backup, which is retried if it fails; to delete the cluster without one, run: ${SKIP_FINAL_BACKUP}`,
   FinalArchive: `check the backup store and the archive pod; to delete the cluster without archiving its last commits, run: ${SKIP_FINAL_BACKUP}`,
   VersionEnding: "upgrade MySQL by changing spec.version",

@@ -104,12 +104,12 @@ export async function linkToRemoteCluster(ref: ClusterRef) {
 
 /**
  * Calls `run` while eight clients write to whichever cluster is writable, then checks that every instance of
- * both clusters has all acknowledged rows.
+ * both clusters, except `leftBehind`, has all acknowledged rows.
  */
 export async function runWithWritersOnBothSites(
   both: readonly (readonly [ClusterRef, instances: number])[],
   run: (writers: WriteLoadGenerator) => Promise<void>,
-  { maxMs }: Pick<WriteLoadOptions, "maxMs"> = {},
+  { maxMs, leftBehind }: Pick<WriteLoadOptions, "maxMs"> & { readonly leftBehind?: ClusterRef } = {},
 ): Promise<void> {
   const refs = both.map(([ref]) => ref);
   const [first] = refs;
@@ -124,7 +124,7 @@ export async function runWithWritersOnBothSites(
   const writers = await WriteLoadGenerator.start(first, { pauseMs: 200, hosts, ca, maxMs });
   await run(writers).finally(() => writers.stop());
   const written = [{ run: writers.run, entries: writers.entries() }];
-  for (const [ref, instances] of both) {
+  for (const [ref, instances] of both.filter(([one]) => one !== leftBehind)) {
     let summary = "";
     await waitFor(`${ref.name} to have every row`, { deadlineMs: 30_000, intervalMs: 1_000 }, async () => {
       const consistency = await checkDataConsistency(ref, written, { instances });

@@ -11,6 +11,7 @@ import { createRaftMysqld, type RaftMysqld } from "../../../agent/raft/mysqld";
 import type { MysqldLimits, ManagedMysqldOptions, AccountSecrets } from "../../../agent/mysqld/options";
 import type { RaftEvent, RaftTerm, MysqldAction, MysqldActionEvent } from "../../../agent/raft/core/types";
 import { openAgentStateStore, type AgentStateStore } from "../../../agent/store/store";
+import type { TemporarySpace } from "../../../api/wire/paths";
 import { createLoopbackCertificates } from "./certificates";
 import { queryExecutedGtidText } from "../process/checksums";
 import { waitUntil } from "../waits";
@@ -38,6 +39,8 @@ export interface LabMemberOptions {
   readonly agentCommand?: readonly string[];
   readonly userConfig?: string;
   readonly cpuCount?: number;
+  /** Without it, an encrypted member is like a pod from before 0.8.0. */
+  readonly temporary?: TemporarySpace;
   /** Replaces the options of a small server, which override `userConfig`. */
   readonly sizeOptions?: Readonly<Record<string, string>>;
   readonly fetchPeerStatus?: ManagedMysqldOptions["fetchPeerStatus"];
@@ -96,7 +99,12 @@ export class MysqldLab {
     const keyring = { secretName: "keyring", key: "key", secret: join(this.directory, "keyring") };
     return {
       ...(this.isEncrypted && {
-        encryption: { ...keyring, folder: join(directory, "memory"), binlog: true },
+        encryption: {
+          ...keyring,
+          folder: join(directory, "memory"),
+          binlog: true,
+          temporary: options.temporary,
+        },
       }),
       memberId: id,
       paths: {

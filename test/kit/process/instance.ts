@@ -79,6 +79,7 @@ export class LoopbackInstance {
     await mkdir(path.join(this.directory, "data"), { recursive: true });
     const datadir = path.join(this.directory, "data/mysql");
     const { options, mysqlPackage } = this.cluster;
+    if (options.encryptionKey !== undefined) await mkdir(this.temporaryDirectory, { recursive: true });
     if (options.usesCachedData && this.role !== "witness" && !existsSync(datadir))
       await copyDataDirectoryTemplate(datadir, TEST_MYSQL_ACCOUNTS, mysqlPackage, options.config);
     await this.installBundles();
@@ -105,6 +106,11 @@ export class LoopbackInstance {
   /** Stands in for the memory-backed emptyDir, whose contents a new pod does not have. */
   get tmpfsDirectory(): string {
     return path.join(this.directory, "memory");
+  }
+
+  /** Stands for the memory-backed volume with an encrypted member's temporary files and query logs. */
+  get temporaryDirectory(): string {
+    return path.join(this.tmpfsDirectory, "temporary");
   }
 
   private async installBundles(): Promise<void> {
@@ -227,7 +233,8 @@ export class LoopbackInstance {
   environment(): Record<string, string> {
     const { directory, name, options, mysqlPackage } = this.cluster;
     const { ordinal, role, mysqldCommand = mysqlPackage.command } = this;
-    const encryption = { secretName: `${name}-keyring`, key: "key", binlog: true };
+    const temporary = { directory: this.temporaryDirectory, bytes: 2 ** 30 };
+    const encryption = { secretName: `${name}-keyring`, key: "key", binlog: true, temporary };
     return {
       ...buildPodEnvironment(this.cluster, { ordinal, role, mysqldCommand }),
       ...(options.encryptionKey !== undefined && { [POD_ENV.encryption]: JSON.stringify(encryption) }),

@@ -42,6 +42,14 @@ export const ACCOUNT_REJECTION_ROWS: readonly AdmissionDocRow[] = [
       "spec.grants[0].privileges: is not allowed, because it can bypass the fencing that prevents split brain; got SUPER. Use preset: admin.",
   },
   {
+    description: "the privilege to create unencrypted tables",
+    create: resourceFixture("MySQLUser", {
+      grants: [{ scope: "*.*", privileges: ["TABLE_ENCRYPTION_ADMIN"] }],
+    }),
+    expectedMessage:
+      "spec.grants[0].privileges: is not allowed, because it can bypass spec.encryption; got TABLE_ENCRYPTION_ADMIN. Remove it.",
+  },
+  {
     description: "a global or unknown privilege on a database or table",
     create: resourceFixture("MySQLUser", { grants: [{ scope: "shop.*", privileges: ["ROLE_ADMIN"] }] }),
     expectedMessage:

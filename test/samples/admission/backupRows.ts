@@ -27,6 +27,28 @@ export const BACKUP_REJECTION_ROWS: readonly AdmissionDocRow[] = [
     isSchemaRule: true,
   },
   {
+    description: "an option that would put temporary files or query logs of an encrypted cluster on a disk",
+    create: clusterFixture({
+      encryption: { keyring: { secretName: "key" } },
+      config: { tmpdir: "/data/tmp" },
+    }),
+    expectedMessage:
+      "spec.config.tmpdir: could write rows to disk in plain text despite spec.encryption. Remove it.",
+  },
+  {
+    description: "unencrypted binary logs in a new encrypted cluster",
+    create: clusterFixture({ encryption: { keyring: { secretName: "key" }, binlog: false } }),
+    expectedMessage:
+      "spec.encryption.binlog: would store every changed row in plain text; got false. Remove it.",
+  },
+  {
+    description: "an unencrypted replica cluster or clone of an encrypted cluster",
+    existing: [{ ...clusterFixture({ encryption: { keyring: { secretName: "key" } } }), name: "vault" }],
+    create: clusterFixture({ replicaOf: { cluster: "vault" } }),
+    expectedMessage:
+      "spec.replicaOf.cluster: is encrypted, and this cluster would store its rows in plain text; got vault. Set spec.encryption.",
+  },
+  {
     description: "a key file with a relative path",
     create: clusterFixture({ encryption: { keyring: { file: "keys/keyring" } } }),
     expectedMessage:

@@ -41,8 +41,8 @@ spec:
         porpoise.dev/cluster: shop
         porpoise.dev/instance: shop-0
       annotations:
-        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: bin,run,tmp,keyring
-        porpoise.dev/revision: d8c7fcbb50
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: bin,run,tmp,keyring,mysql-temporary
+        porpoise.dev/revision: e59a4474cc
         porpoise.dev/release: 0.8.0
         porpoise.dev/requested-image: localhost/porpoise/mysql:9.7
         porpoise.dev/config: '{"binlog_expire_logs_seconds":"604800","innodb_buffer_pool_size":"536870912","innodb_redo_log_capacity":"268435456","max_connections":"100","temptable_max_ram":"67108864"}'
@@ -161,7 +161,7 @@ spec:
             - name: PORPOISE_SHUTDOWN_LIMIT_MS
               value: '115000'
             - name: PORPOISE_ENCRYPTION
-              value: '{"secretName":"vault","key":"key","binlog":true}'
+              value: '{"secretName":"vault","key":"key","binlog":true,"temporary":{"directory":"/run/mysql-temporary","bytes":1073741824}}'
             - name: LANG
               value: C.UTF-8
             - name: MYSQL_HOME
@@ -233,6 +233,8 @@ spec:
               readOnly: true
             - name: keyring
               mountPath: /run/keyring
+            - name: mysql-temporary
+              mountPath: /run/mysql-temporary
       volumes:
         - name: bin
           emptyDir: {}
@@ -297,6 +299,10 @@ spec:
           emptyDir:
             medium: Memory
             sizeLimit: 16Mi
+        - name: mysql-temporary
+          emptyDir:
+            medium: Memory
+            sizeLimit: 1Gi
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim

@@ -84,7 +84,7 @@ clusterTest(
 );
 
 clusterTest(
-  "an encrypted replica cluster of a group is promoted, and the group replicates from it",
+  "an encrypted replica cluster of a group is promoted, and the plain group stops replicating",
   async () => {
     await applyCluster(GREY, { instances: 1, ...ENCRYPTED, replicaOf: buildSourceReference(GREEN) });
     await waitUntilReplicating(GREY);
@@ -93,8 +93,16 @@ clusterTest(
         [GREEN, 3],
         [GREY, 1],
       ],
-      (writers) => switchWritableSite("from a group to encrypted raft", { from: GREEN, to: GREY, writers }),
+      async (writers) => {
+        expect(await runPluginCommand(GREY, "promote")).toContain("does not replicate");
+        await writers.waitForCommit(Date.now(), 30_000);
+      },
+      { leftBehind: GREEN },
     );
+    await waitFor("the plain cluster to be refused", { deadlineMs: 60_000 }, async () => {
+      const { message = "" } = (await readCluster(GREEN))?.status?.replicaOf ?? {};
+      return message.includes("in plain text") ? { value: undefined } : message;
+    });
     const [table] = await queryPrimary(GREY, "SHOW CREATE TABLE notes");
     expect(table?.["Create Table"]).toContain("ENCRYPTION='Y'");
     await deleteCluster(GREEN);
