@@ -97,14 +97,11 @@ function generateRoles(dice: Dice, { users, prefix }: State, user: User): string
 function editUserSpec(dice: Dice, state: State, user: User, spec: UserSpec): UserSpec {
   const fewer = dice.shuffle(spec.grants).slice(1);
   const grant = generateGrant(dice, state);
-  const isWideDefiner =
-    spec.hosts.includes(WIDE_HOST) && listDefinedObjects(state, user, WIDE_HOST).length > 0;
   const change = dice.pickWeighted<Partial<UserSpec>>([
     [5, { grants: [...spec.grants, grant] }],
     [5, { grants: [...fewer, grant] }],
     [2, { grants: fewer }],
     [3, { hosts: generateHosts(dice) }],
-    [isWideDefiner ? 30 : 0, { hosts: [dice.pick(Object.keys(SUBSTITUTE_HOSTS))!] }],
     [3, { roles: generateRoles(dice, state, user) }],
     [2, { require: dice.pick(REQUIREMENTS.filter((one) => one !== spec.require)) }],
     [spec.locked ? 8 : 2, { locked: !spec.locked }],
@@ -136,6 +133,19 @@ function listUserChoices(dice: Dice, state: State, user: User): Choice[] {
     [3, isManaged && !hasOwnSecret && { kind: "compromise", user: name }],
   ];
 }
+
+/** Replaces the host of a definer with a narrower one that it shadows. */
+const listNarrowingChoices = (dice: Dice, state: State): Choice[] =>
+  state.users.map((user) => {
+    const { name, spec } = user;
+    const hosts = [dice.pick(Object.keys(SUBSTITUTE_HOSTS))!];
+    const isDefiner = listDefinedObjects(state, user, WIDE_HOST).length > 0;
+    return [
+      40,
+      isDefiner &&
+        spec?.hosts.includes(WIDE_HOST) && { kind: "applyUser", user: name, spec: { ...spec, hosts } },
+    ];
+  });
 
 function listDatabaseChoices(dice: Dice, state: State): Choice[] {
   const { name: database, namespace, spec } = dice.pick(state.databases)!;
@@ -242,6 +252,7 @@ export interface StepOptions {
 export function generateStep(dice: Dice, state: State, { count, onlyUsers, without }: StepOptions): Step {
   const choices = [
     ...listUserChoices(dice, state, dice.pick(state.users)!),
+    ...listNarrowingChoices(dice, state),
     ...(onlyUsers
       ? []
       : [
