@@ -408,18 +408,19 @@ function createClientRouting(
     now,
     log,
   });
-  const readServices = new ReadServiceDirectory({
-    self,
-    readers: () => switchover.readers(),
-    canCommit: topology.canCommit,
-    executedGtids: () => mysql.snapshot().executedGtids,
-    intent,
-    now,
-  });
   const staleReplica = new StaleReplicaDrain({
     ...common,
     mayWrite: () => topology.member().mayWrite,
+    canCommit: topology.canCommit,
     askPrimary: (request) => requestReadServices(peers, topology.member(), request),
+  });
+  const readServices = new ReadServiceDirectory({
+    readers: () => switchover.readers(),
+    canCommit: topology.canCommit,
+    executedGtids: () => mysql.snapshot().executedGtids,
+    own: staleReplica,
+    intent,
+    now,
   });
   if (!env.dataless) pollOnSharedTimer(() => void staleReplica.poll());
   const routed = { ...topology, readers: () => readServices.readers() };
@@ -428,7 +429,7 @@ function createClientRouting(
     target,
     log,
     topology: routed,
-    intent,
+    intent: () => readServices.intent(),
     now,
     primaryService,
     publishViaPeer: (peer, request) => publishThroughPeer(peers, peer, request),
@@ -437,7 +438,7 @@ function createClientRouting(
     self,
     now,
     pauseTracker,
-    intent,
+    intent: () => readServices.intent(),
     peerAddresses: () => peers.addresses(),
     topology: routed,
     servesReads: () => canServeReads({ topology, intents, mysql, staleReplica }),

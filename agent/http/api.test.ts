@@ -70,14 +70,16 @@ describe("replica probe", () => {
     {
       name: "fails on a stale replica that shows no lag",
       member: follower,
-      staleReplica: { status: { staleMs: 2_000, readers: "moved" }, isLastResort: false },
+      staleReplica: { isStale: true },
       passes: false,
     },
     {
-      name: "passes on a lagging replica if its Service has nothing fresher",
-      member: { ...follower, lagMs: 2_000 },
-      staleReplica: { isLastResort: true },
-      passes: true,
+      name: "fails on a stale primary, even with usePrimary: always",
+      member: { role: "primary" },
+      canCommit: true,
+      usePrimary: "always",
+      staleReplica: { isStale: true },
+      passes: false,
     },
     { name: "fails on an offline replica", member: { ...follower, servesReads: false }, passes: false },
     { name: "fails on the primary by default", member: { role: "primary" }, canCommit: true, passes: false },
@@ -103,7 +105,7 @@ describe("replica probe", () => {
       canCommit = false,
       usePrimary = "fallback",
       snapshot,
-      staleReplica = { isLastResort: false },
+      staleReplica = { isStale: false },
       passes,
     }) => {
       const topology = { member: () => member as MemberSummary, canCommit: () => canCommit };

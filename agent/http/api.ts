@@ -17,6 +17,7 @@ import { FORWARDED_DRAIN_REQUEST_SCHEMA } from "../../api/wire/drain";
 import { SERVICE_PROBE_REQUEST_SCHEMA } from "../../api/wire/publish";
 import type { ServiceProbe } from "../routing/forward/serviceProbe";
 import type { StaleReplicaDrain } from "../routing/drain/staleReplica";
+import { mayServeReads } from "../routing/freshness";
 import type { ReplicaDrain } from "../routing/drain/replicaDrain";
 import { readPrivateMemoryBytes, type HostStats } from "../runtime/hostStats";
 import type { MemberMysqld } from "../member/control";
@@ -60,7 +61,7 @@ export interface AgentApiDependencies {
     "countConnections" | "closeConnections" | "closeForwardedConnections"
   >;
   readonly serviceProbe: Pick<ServiceProbe, "probeFromThisNode">;
-  readonly staleReplica: Pick<StaleReplicaDrain, "status" | "isLastResort">;
+  readonly staleReplica: Pick<StaleReplicaDrain, "status" | "isStale">;
   readonly readServices: Pick<ReadServiceDirectory, "handleReport">;
   readonly recovery: QuorumRecoveryHandler;
   readonly agentUpgrade: AgentUpgradeHandler;
@@ -267,7 +268,7 @@ export function createAgentApi(dependencies: AgentApiDependencies): AgentApi {
   };
 }
 
-/** A replica must be replicating and within the lag limit, unless its Service has nothing fresher. */
+/** A replica must be replicating and within the lag limit. */
 export function canServeReads({
   topology,
   intents,
@@ -281,10 +282,10 @@ export function canServeReads({
 }): boolean {
   const member = topology.member();
   const intent = intents.current();
+  if (staleReplica.isStale) return false;
   if (member.role === "primary") return intent?.usePrimary === "always" && topology.canCommit();
   const lagMs = mysql.snapshot().lagMs ?? member.lagMs;
-  const isFresh = staleReplica.status === undefined && lagMs <= (intent?.maxLagMs ?? Infinity);
-  return member.servesReads && (isFresh || staleReplica.isLastResort);
+  return member.servesReads && mayServeReads(lagMs, intent?.maxLagMs ?? Infinity);
 }
 
 /** Creates the handlers of port 8080. */

@@ -5,6 +5,7 @@
 
 /** The port that Prometheus scrapes. It is mysqld_exporter's well-known port. */
 export const METRICS_PORT = 9104;
+export const EXPORTER_USERNAME = "mysqld_exporter";
 /** mysqld_exporter itself, on the pod's loopback. */
 export const EXPORTER_PORT = 9105;
 

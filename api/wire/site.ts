@@ -71,6 +71,8 @@ export const SOURCE_CLUSTER_INTENT_SCHEMA = objectSchema({
   isFar: maybe(booleanSchema),
   /** The link can read the source's archive. */
   hasArchive: maybe(booleanSchema),
+  /** The link reads nothing but the archive, so the cluster lags by design. */
+  isArchiveOnly: maybe(booleanSchema),
   /** For an external server: the databases to replicate. Defaults to all. */
   databases: maybe(listSchema(stringSchema)),
   /** For an external server: the tables whose rows are not replicated, as `database.table`. */

@@ -5,6 +5,7 @@
 import { buildClusterLabels } from "../../api/kinds/labels";
 import { MYSQLUSER_KIND, type MySQLUser } from "../../api/kinds/mysqluser";
 import { API_VERSION, resourceNames } from "../../api/kinds/names";
+import { EXPORTER_USERNAME } from "../../api/wire/metrics";
 import { buildClusterOwnerReference, type KubeObject } from "../../lib/kube/objects";
 import type { DefaultedCluster } from "../core/cluster/cluster";
 import type { MonitoringSpec } from "./exporter";
@@ -44,7 +45,7 @@ export function buildMonitoringAccounts({ cluster, monitoring }: MonitoringAccou
   return [
     ...(exporter.enabled === false
       ? []
-      : [buildAccount(cluster, resourceNames.exporter(clusterName), "mysqld_exporter", grants)]),
+      : [buildAccount(cluster, resourceNames.exporter(clusterName), EXPORTER_USERNAME, grants)]),
     ...(queriesFrom.length === 0
       ? []
       : [

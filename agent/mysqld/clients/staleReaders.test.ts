@@ -24,10 +24,12 @@ test("selects the application's sessions, with the age of what each is reading",
   ];
   const [snapshots, dumps, locks] = [[{ id: 3, seconds: 40 }], [{ id: 9 }], [{ id: 10 }]];
   expect(selectReaderSessions([processlist, snapshots, dumps, locks], ["exporter"])).toEqual([
-    { id: 1, readingSeconds: undefined },
-    { id: 2, readingSeconds: 3 },
-    { id: 3, readingSeconds: 40 },
-    { id: 10, readingSeconds: Infinity },
+    { id: 1, user: "app", readingSeconds: undefined },
+    { id: 2, user: "app", readingSeconds: 3 },
+    { id: 3, user: "app", readingSeconds: 40 },
+    { id: 7, user: "app", readingSeconds: Infinity },
+    { id: 9, user: "app", readingSeconds: Infinity },
+    { id: 10, user: "app", readingSeconds: Infinity },
   ]);
 });
 
@@ -36,5 +38,5 @@ test.each([
   { name: "began to read just before the deadline", readingSeconds: 60, isClosed: false },
   { name: "began to read after the deadline", readingSeconds: 59, isClosed: true },
 ])("a session that $name is closed: $isClosed", ({ readingSeconds, isClosed }) => {
-  expect(isOverdue({ id: 1, readingSeconds }, 60_900)).toBe(isClosed);
+  expect(isOverdue({ readingSeconds }, 60_900)).toBe(isClosed);
 });

@@ -2,11 +2,14 @@
  * Closes and refuses the application's connections to a stale replica (docs/adr/0153). `offline_mode` would also
  * interrupt running statements, and lock out administrators, monitoring and the tools that watch the lag.
  */
+import { LINK_USERNAME } from "../../../api/kinds/reservedNames";
 import { buildInnodbAgeSql } from "../../../api/mysql/innodbTime";
+import { quoteString } from "../../../api/mysql/quote";
+import { EXPORTER_USERNAME } from "../../../api/wire/metrics";
 import { killMysqlConnection, type MysqlSession, type SqlRow } from "../connections/session";
 import { EVENTUAL_CONSISTENCY_SQL } from "../sql";
 import { closeSessionsWhenIdle } from "./idleSessions";
-import { parseProcesslistRow, selectClientSessions } from "./processlist";
+import { isBinlogDumpThread, NON_CLIENT_USERNAMES, parseProcesslistRow } from "./processlist";
 import {
   buildSetStaleRefusalSql,
   buildStaleRefusal,
@@ -18,11 +21,15 @@ const QUERY_TIMEOUT_MS = 2_000;
 /** For this long, a connection is closed only between two requests, which its pool does not notice. */
 const IDLE_CLOSE_MS = 1_000;
 
+/** Selects Porpoise's own accounts that `init_connect` applies to. Its exporter cannot read the application's rows. */
+const OWN_ACCOUNTS_QUERY = `SELECT user user, host host FROM mysql.user
+  WHERE user = ${quoteString(LINK_USERNAME)} OR (user = ${quoteString(EXPORTER_USERNAME)} AND Select_priv = 'N')`;
+
 /** Selects the accounts that administer, monitor or replicate, directly or through a role. */
-const EXEMPT_ACCOUNTS_QUERY = `WITH RECURSIVE exempt (user, host) AS (
+const MONITOR_ACCOUNTS_QUERY = `WITH RECURSIVE monitors (user, host) AS (
     SELECT user, host FROM mysql.user WHERE 'Y' IN (Process_priv, Repl_client_priv, Repl_slave_priv, Super_priv)
-    UNION SELECT to_user, to_host FROM mysql.role_edges JOIN exempt ON from_user = user AND from_host = host)
-  SELECT user user, host host FROM exempt`;
+    UNION SELECT to_user, to_host FROM mysql.role_edges JOIN monitors ON from_user = user AND from_host = host)
+  SELECT user user, host host FROM monitors`;
 
 /** The last two return nothing while the Performance Schema is off. */
 const SESSIONS_QUERIES = [
@@ -38,42 +45,51 @@ const SESSIONS_QUERIES = [
 
 export interface ReaderSession {
   readonly id: number;
+  readonly user: string;
   /**
    * The age of its running statement, or of a transaction that keeps one snapshot. Undefined without either, and
-   * Infinity under LOCK TABLES … READ, whose age MySQL does not report.
+   * Infinity for a dump of the data or the binary log, and under LOCK TABLES … READ, whose age MySQL does not report.
    */
   readonly readingSeconds?: number;
 }
 
-/** Omits the exempt accounts, `mysqldump`, and the Unix socket, which no Service leads to. Pure. */
+/** Omits `ownUsers`, and the Unix socket, which no Service leads to. Pure. */
 export function selectReaderSessions(
   [processlist = [], transactions = [], dumps = [], locks = []]: readonly (readonly SqlRow[])[],
-  exemptUsers: readonly string[],
+  ownUsers: readonly string[],
 ): ReaderSession[] {
   const snapshotSeconds = new Map(transactions.map(({ id, seconds }) => [Number(id), Number(seconds)]));
-  for (const { id } of locks) snapshotSeconds.set(Number(id), Infinity);
-  const dumpIds = new Set(dumps.map(({ id }) => Number(id)));
+  for (const { id } of [...locks, ...dumps]) snapshotSeconds.set(Number(id), Infinity);
+  const omitted = new Set([...ownUsers, ...NON_CLIENT_USERNAMES]);
   return processlist.flatMap((row) => {
-    const [client] = selectClientSessions([parseProcesslistRow(row)], exemptUsers);
-    if (!client || client.host === "localhost" || client.command === "Killed" || dumpIds.has(client.id))
-      return [];
-    const statementSeconds = client.command === "Sleep" ? undefined : Number(row["seconds"]);
-    return [{ id: client.id, readingSeconds: snapshotSeconds.get(client.id) ?? statementSeconds }];
+    const client = parseProcesslistRow(row);
+    const { id, user, host, command } = client;
+    if (omitted.has(user) || host === "localhost" || command === "Killed") return [];
+    if (isBinlogDumpThread(client)) return [{ id, user, readingSeconds: Infinity }];
+    const statementSeconds = command === "Sleep" ? undefined : Number(row["seconds"]);
+    return [{ id, user, readingSeconds: snapshotSeconds.get(id) ?? statementSeconds }];
   });
 }
 
 /** Only a read that began before the deadline may finish. MySQL rounds its age down. Pure. */
-export const isOverdue = ({ readingSeconds }: ReaderSession, sinceDeadlineMs: number): boolean =>
-  readingSeconds === undefined || (readingSeconds + 1) * 1_000 < sinceDeadlineMs;
+export const isOverdue = (
+  { readingSeconds }: Pick<ReaderSession, "readingSeconds">,
+  sinceDeadlineMs: number,
+): boolean => readingSeconds === undefined || (readingSeconds + 1) * 1_000 < sinceDeadlineMs;
 
 export interface ReaderEvictionOptions {
-  /** False to close only the sessions that exist at the first call. */
-  readonly includesNewSessions: boolean;
+  /**
+   * Which sessions are closed besides those that exist at the first call. `readers` spares the accounts that can
+   * monitor the server.
+   */
+  readonly newSessions: "none" | "readers" | "all";
+  /** Also closes the sessions that are in the middle of a read. */
+  readonly interruptsReads?: boolean;
   readonly isCancelled: () => boolean;
 }
 
 export interface ReaderEviction {
-  /** Returns the number of sessions that are still finishing a read. @throws the server's error */
+  /** Returns the number of sessions that are still finishing a statement or transaction. @throws the server's error */
   closeSessions(): Promise<number>;
 }
 
@@ -92,11 +108,15 @@ export class StaleReaderGate {
   constructor(private readonly dependencies: StaleReaderGateDependencies) {}
 
   /** Repeat this call, because accounts change and mysqld may restart. @throws the server's error */
-  async refuse(): Promise<void> {
+  async refuse({ admitsMonitors }: { readonly admitsMonitors: boolean }): Promise<void> {
     this.mayRefuse = true;
     const [[state] = []] = await this.run(["SELECT @@global.super_read_only readOnly"]);
     const endsWhenWritable = Number(state?.["readOnly"]) === 1;
-    await this.setRefusal(buildStaleRefusal(await this.listExemptAccounts(), { endsWhenWritable }));
+    const exempt = await this.listAccounts(
+      OWN_ACCOUNTS_QUERY,
+      ...(admitsMonitors ? [MONITOR_ACCOUNTS_QUERY] : []),
+    );
+    await this.setRefusal(buildStaleRefusal(exempt, { endsWhenWritable }));
   }
 
   /** @throws the server's error */
@@ -106,7 +126,11 @@ export class StaleReaderGate {
     this.mayRefuse = false;
   }
 
-  createEviction({ includesNewSessions, isCancelled }: ReaderEvictionOptions): ReaderEviction {
+  createEviction({
+    newSessions,
+    interruptsReads = false,
+    isCancelled,
+  }: ReaderEvictionOptions): ReaderEviction {
     const batch = (statements: readonly string[]) =>
       isCancelled() ? Promise.resolve([]) : this.run(statements);
     let first: { readonly ids: ReadonlySet<number>; readonly deadline: number } | undefined;
@@ -114,11 +138,18 @@ export class StaleReaderGate {
     const closeSessions = async (): Promise<number> => {
       if (isFinished) return 0;
       const { ids, deadline } = (first ??= await this.closeIdleSessions(batch));
-      const sessions = (await this.listSessions()).filter(({ id }) => includesNewSessions || ids.has(id));
-      const overdue = sessions.filter((session) => isOverdue(session, performance.now() - deadline));
+      const monitors = newSessions === "readers" ? await this.listAccounts(MONITOR_ACCOUNTS_QUERY) : [];
+      const sessions = (await this.listSessions()).filter(
+        ({ id, user }) =>
+          ids.has(id) || (newSessions !== "none" && !monitors.some((one) => one.user === user)),
+      );
+      const overdue = sessions.filter(
+        (one) => interruptsReads || isOverdue(one, performance.now() - deadline),
+      );
       for (const { id } of overdue) await killMysqlConnection((sql) => batch([sql]), id);
-      isFinished = !includesNewSessions && overdue.length === sessions.length;
-      return sessions.length - overdue.length;
+      isFinished = newSessions === "none" && overdue.length === sessions.length;
+      // A dump can last for hours.
+      return sessions.filter((one) => !overdue.includes(one) && one.readingSeconds !== Infinity).length;
     };
     return { closeSessions };
   }
@@ -137,13 +168,13 @@ export class StaleReaderGate {
   }
 
   private async listSessions(): Promise<ReaderSession[]> {
-    const exempt = (await this.listExemptAccounts()).map(({ user }) => user);
+    const exempt = (await this.listAccounts(OWN_ACCOUNTS_QUERY)).map(({ user }) => user);
     const ownUsers = await this.dependencies.listOwnUsers();
     return selectReaderSessions(await this.run(SESSIONS_QUERIES), [...ownUsers, ...exempt]);
   }
 
-  private async listExemptAccounts(): Promise<MysqlAccount[]> {
-    const [rows = []] = await this.run([EXEMPT_ACCOUNTS_QUERY]);
+  private async listAccounts(...queries: readonly string[]): Promise<MysqlAccount[]> {
+    const rows = (await this.run(queries)).flat();
     return rows.map(({ user, host }) => ({ user: String(user), host: String(host) }));
   }
 

@@ -1,6 +1,7 @@
-/** Runs two replicas' decisions against the primary's real directory, with a simulated clock. */
+/** Runs the decisions of a primary and two replicas against the primary's real directory, with a simulated clock. */
 import { beforeEach, describe, expect, test } from "vitest";
 import type { ClusterIntent, DesiredMember } from "../../../api/wire/intent";
+import { SITE_PHASE, type SiteReplicationStatus } from "../../../api/wire/site";
 import { silentLog } from "../../runtime/log";
 import { ReadServiceDirectory } from "../publish";
 import { selectReadServices } from "../publish/selectEndpoints";
@@ -11,7 +12,7 @@ const TICK_MS = 200;
 const gtids = (count: number): string => `0b5f8f3c-9f5e-4d5e-8a53-0c8a3b7d9f10:1-${count}`;
 const PRIMARY = { instance: "shop-0", pod: "shop-0-0", ip: "10.0.0.1" };
 
-class SimulatedReplica {
+class SimulatedMember {
   /** How far the applier is behind. The primary commits one transaction per tick. */
   behindMs = 0;
   /** Stops the data, without the member's own lag showing it. */
@@ -23,8 +24,9 @@ class SimulatedReplica {
   lateProbes = 0;
   mayWrite = false;
   caughtUp = true;
-  refuses = false;
-  evictions: boolean[] = [];
+  site: SiteReplicationStatus | undefined;
+  refuses: "nobody" | "readers" | "all" = "nobody";
+  evictions: string[] = [];
   drain: StaleReplicaDrain;
 
   constructor(
@@ -43,13 +45,14 @@ class SimulatedReplica {
           lagMs: this.behindMs,
           caughtUp: this.caughtUp,
           offline: false,
+          site: this.site,
         }),
         countRejectedLogins: async () => this.lateProbes,
         staleReaders: {
-          refuse: async () => void (this.refuses = true),
-          admit: async () => void (this.refuses = false),
-          createEviction: ({ includesNewSessions }) => {
-            this.evictions.push(includesNewSessions);
+          refuse: async ({ admitsMonitors }) => void (this.refuses = admitsMonitors ? "readers" : "all"),
+          admit: async () => void (this.refuses = "nobody"),
+          createEviction: ({ newSessions, interruptsReads }) => {
+            this.evictions.push(interruptsReads ? "everything" : newSessions);
             return { closeSessions: async () => 0 };
           },
         },
@@ -64,10 +67,11 @@ class SimulatedReplica {
       },
       probeService: async (service) => (this.lateProbes += Number(this.lateServices.includes(service))),
       mayWrite: () => this.mayWrite,
+      canCommit: () => this.mayWrite,
       intent: () => intent,
       askPrimary: async (request) => {
-        if (this.isCutOff || primary === "down") throw new Error("timeout");
-        return primary === "0.6.0" ? {} : (directory.handleReport(request) ?? {});
+        if (this.isCutOff || isPrimaryDown) throw new Error("timeout");
+        return directory.handleReport(request) ?? {};
       },
       now: () => nowMs,
       log: silentLog,
@@ -76,12 +80,14 @@ class SimulatedReplica {
 }
 
 let nowMs: number;
-let primary: "current" | "0.6.0" | "down";
+let isPrimaryDown: boolean;
+let canPublish: boolean;
 let intent: ClusterIntent;
 let slices: Map<string, string[]>;
 let directory: ReadServiceDirectory;
-let one: SimulatedReplica;
-let two: SimulatedReplica;
+let primary: SimulatedMember;
+let one: SimulatedMember;
+let two: SimulatedMember;
 
 const countCommits = (at: number): number => 1_000_000 + Math.floor(at / TICK_MS);
 
@@ -92,9 +98,10 @@ function setIntent(change: Partial<ClusterIntent>, first: Partial<DesiredMember>
 
 async function run(ms: number): Promise<void> {
   for (const end = nowMs + ms; nowMs < end; nowMs += TICK_MS) {
-    await Promise.all([one.drain.poll(), two.drain.poll()]);
-    if (primary === "down") continue;
-    for (const [service, endpoints] of selectReadServices(PRIMARY, intent, directory.readers()))
+    await Promise.all([primary, one, two].map(({ drain }) => drain.poll()));
+    if (isPrimaryDown || !canPublish) continue;
+    const policy = directory.intent() ?? intent;
+    for (const [service, endpoints] of selectReadServices(PRIMARY, policy, directory.readers()))
       slices.set(
         service,
         endpoints.map(({ ip }) => ip),
@@ -104,12 +111,13 @@ async function run(ms: number): Promise<void> {
 
 beforeEach(async () => {
   nowMs = 0;
-  primary = "current";
+  [isPrimaryDown, canPublish] = [false, true];
   slices = new Map();
   setIntent({});
-  [one, two] = [new SimulatedReplica("shop-1", "10.0.0.2"), new SimulatedReplica("shop-2", "10.0.0.3")];
+  primary = Object.assign(new SimulatedMember(PRIMARY.instance, PRIMARY.ip), { mayWrite: true });
+  [one, two] = [new SimulatedMember("shop-1", "10.0.0.2"), new SimulatedMember("shop-2", "10.0.0.3")];
   directory = new ReadServiceDirectory({
-    self: PRIMARY,
+    own: primary.drain,
     readers: () =>
       [one, two]
         .filter(({ isCutOff }) => !isCutOff)
@@ -128,10 +136,11 @@ beforeEach(async () => {
   await run(2_000);
 });
 
-const UNDISTURBED = { refuses: false, evictions: [] };
-const MOVED = { refuses: true, evictions: [true] };
+const UNDISTURBED = { refuses: "nobody", evictions: [] };
+const MOVED = { refuses: "readers", evictions: ["readers"] };
+const CLOSED = { refuses: "all", evictions: ["everything"] };
 
-function cutOff(replica: SimulatedReplica): void {
+function cutOff(replica: SimulatedMember): void {
   replica.isCutOff = true;
   replica.frozenAt = nowMs;
 }
@@ -139,7 +148,7 @@ function cutOff(replica: SimulatedReplica): void {
 describe("a lagging replica", () => {
   test("leaves the Service before it closes connections", async () => {
     one.behindMs = 11_000;
-    await run(2_000);
+    await run(1_600);
     expect([one, slices.get("replicas")]).toMatchObject([UNDISTURBED, [two.ip]]);
     await run(2_000);
     expect([one, two]).toMatchObject([MOVED, UNDISTURBED]);
@@ -148,7 +157,7 @@ describe("a lagging replica", () => {
 
   test("keeps its connections if the lag was brief", async () => {
     one.behindMs = 11_000;
-    await run(2_000);
+    await run(1_600);
     one.behindMs = 0;
     await run(10_000);
     expect([one, slices.get("replicas")]).toMatchObject([UNDISTURBED, [one.ip, two.ip]]);
@@ -162,7 +171,7 @@ describe("a lagging replica", () => {
     }
     one.behindMs = 4_000;
     await run(TICK_MS);
-    expect([one.refuses, slices.get("replicas")]).toEqual([false, [one.ip, two.ip]]);
+    expect([one.refuses, slices.get("replicas")]).toEqual(["nobody", [one.ip, two.ip]]);
   });
 
   test("notices transactions that it has not even received", async () => {
@@ -171,82 +180,79 @@ describe("a lagging replica", () => {
     expect([one, slices.get("replicas")]).toMatchObject([MOVED, [two.ip]]);
   });
 
-  test("is moved by the slices if the primary runs the agent of 0.6.0", async () => {
-    primary = "0.6.0";
-    one.behindMs = 11_000;
-    await run(8_000);
-    expect(one).toMatchObject(MOVED);
-  });
-
-  test("keeps serving while its Service has nothing fresher", async () => {
+  test("stops serving even if its Service has nothing fresher", async () => {
     setIntent({ usePrimary: "never" });
     [one.behindMs, two.behindMs] = [20_000, 30_000];
-    await run(10_000);
-    expect([one, two, slices.get("replicas")]).toMatchObject([UNDISTURBED, UNDISTURBED, [one.ip, two.ip]]);
-    expect([one.drain.status?.readers, one.drain.isLastResort]).toEqual(["served", true]);
-    two.behindMs = 50_000;
     await run(5_000);
-    expect([one, two, slices.get("replicas")]).toMatchObject([UNDISTURBED, MOVED, [one.ip]]);
+    expect([one, two, slices.get("replicas")]).toMatchObject([MOVED, MOVED, []]);
   });
 
-  test("is no last resort before it has first caught up", async () => {
-    setIntent({}, { pool: "reports" });
-    Object.assign(one, { behindMs: 60_000, caughtUp: false });
-    await run(1_000);
-    expect(slices.get("reports")).toEqual([]);
+  test("keeps serving within a large maxLag", async () => {
+    setIntent({ usePrimary: "never", maxLagMs: 3_600_000 });
+    one.behindMs = 600_000;
+    await run(10_000);
+    expect([one, slices.get("replicas")]).toMatchObject([UNDISTURBED, [one.ip, two.ip]]);
   });
 
-  test("closes its connections once if only its pool's Service depends on it", async () => {
+  test("is in no Service before it has first caught up, whatever lag it shows", async () => {
+    one.caughtUp = false;
+    await run(TICK_MS);
+    expect(slices.get("replicas")).toEqual([two.ip]);
+  });
+
+  test("leaves its pool's Service to the members of the replicas Service", async () => {
     setIntent({}, { pool: "reports" });
     one.behindMs = 11_000;
-    await run(60_000);
-    expect(one).toMatchObject({ refuses: false, evictions: [false] });
-    expect(Object.fromEntries(slices)).toEqual({ replicas: [two.ip], reports: [one.ip] });
+    await run(5_000);
+    expect(one).toMatchObject(MOVED);
+    expect(Object.fromEntries(slices)).toEqual({ replicas: [two.ip], reports: [two.ip] });
   });
 
   test.each([
-    { lateServices: ["reports"], evictions: [false] },
-    { lateServices: ["reports", "replicas"], evictions: [] },
-  ])(
-    "closes them only when no node routes the other Service to it: %j",
-    async ({ lateServices, evictions }) => {
-      setIntent({}, { pool: "reports" });
-      Object.assign(one, { behindMs: 11_000, lateServices });
-      await run(10_000);
-      expect(one.evictions).toEqual(evictions);
-      await run(10_000);
-      expect(one.evictions).toEqual([false]);
-    },
-  );
+    { cause: "the primary cannot write the slices", arrange: () => (canPublish = false) },
+    { cause: "it cannot read the slices", arrange: () => (one.reachesApi = false) },
+    { cause: "a node still routes a pool to it", arrange: () => (one.lateServices = ["reports"]) },
+  ])("refuses monitoring accounts too while $cause", async ({ arrange }) => {
+    setIntent({}, { pool: "reports" });
+    arrange();
+    one.behindMs = 11_000;
+    await run(5_000);
+    expect(one).toMatchObject({ refuses: "all", evictions: ["all"] });
+    canPublish = one.reachesApi = true;
+    await run(10_000);
+    expect(one).toMatchObject({ refuses: "readers", evictions: ["all", "readers"] });
+  });
 
   test("admits clients as soon as it is elected", async () => {
     one.behindMs = 11_000;
     await run(5_000);
     one.mayWrite = true;
     await run(TICK_MS);
-    expect([one.refuses, one.drain.status]).toEqual([false, undefined]);
+    expect([one.refuses, one.drain.status]).toEqual(["nobody", undefined]);
   });
 
-  test("is left alone if it is delayed, even in a partition", async () => {
+  test("is left alone if it is delayed, until it can no longer learn of withdrawn accounts", async () => {
     setIntent({}, { pool: "old", delayMs: 3_600_000 });
-    one.behindMs = 3_600_000;
-    cutOff(one);
+    Object.assign(one, { behindMs: 3_600_000, caughtUp: false });
     await run(60_000);
-    expect(one).toMatchObject(UNDISTURBED);
+    expect([one, slices.get("old")]).toMatchObject([UNDISTURBED, [one.ip]]);
+    cutOff(one);
+    await run(15_000);
+    expect(one).toMatchObject(CLOSED);
   });
 });
 
 describe("a replica that cannot reach a primary", () => {
-  test.each([true, false])("moves its readers by itself (it reaches the API server: %s)", async (reaches) => {
+  test.each([true, false])("closes every session (it reaches the API server: %s)", async (reaches) => {
     cutOff(one);
     one.reachesApi = reaches;
     await run(9_000);
     expect(one).toMatchObject(UNDISTURBED);
-    await run(5_000);
-    expect(one).toMatchObject(MOVED);
+    await run(6_000);
+    expect(one).toMatchObject(CLOSED);
     Object.assign(one, { isCutOff: false, frozenAt: undefined });
     await run(2_000);
-    expect([one.refuses, slices.get("replicas")]).toEqual([false, [one.ip, two.ip]]);
+    expect([one.refuses, slices.get("replicas")]).toEqual(["nobody", [one.ip, two.ip]]);
   });
 
   test("keeps refusing logins across a restart of its agent", async () => {
@@ -255,18 +261,63 @@ describe("a replica that cannot reach a primary", () => {
     one.drain = one.startAgent();
     for (let second = 0; second < 20; second += 1) {
       await run(1_000);
-      expect(one.refuses).toBe(true);
+      expect(one.refuses).toBe("all");
     }
   });
 
-  test("keeps serving if the cluster has no primary, and when one returns", async () => {
-    primary = "down";
-    await run(60_000);
-    expect(one.drain.status?.readers).toBe("served");
-    primary = "current";
-    await run(10_000);
-    expect([one, one.drain.status]).toMatchObject([UNDISTURBED, undefined]);
+  test("stops serving while no leader removes it from the Service", async () => {
+    isPrimaryDown = true;
+    await run(15_000);
+    expect([one, slices.get("replicas")]).toMatchObject([CLOSED, [one.ip, two.ip]]);
+    isPrimaryDown = false;
+    await run(2_000);
+    expect([one.refuses, one.drain.status]).toEqual(["nobody", undefined]);
   });
+});
+
+describe("a replica cluster", () => {
+  const follow = (lagMs: number | undefined) =>
+    (primary.site = { phase: SITE_PHASE.replica, epoch: 0, lagMs });
+
+  test.each([
+    { state: "lags", lagMs: 11_000, afterMs: 6_000 },
+    { state: "has lost its source", lagMs: undefined, afterMs: 16_000 },
+  ])("empties its read Services while it $state, until it is promoted", async ({ lagMs, afterMs }) => {
+    setIntent({ site: {} }, { pool: "reports" });
+    follow(lagMs);
+    await run(afterMs);
+    expect(Object.fromEntries(slices)).toEqual({ replicas: [], reports: [] });
+    expect([primary, one, two]).toMatchObject([{ refuses: "nobody", evictions: ["none"] }, MOVED, MOVED]);
+    expect(one.drain.status?.staleMs).toBe(0);
+    primary.site = { phase: SITE_PHASE.writer, epoch: 1 };
+    await run(2_000);
+    expect([one.refuses, slices.get("replicas")]).toEqual(["nobody", [one.ip, two.ip]]);
+  });
+
+  test("adds its primary's lag to that of each replica", async () => {
+    follow(6_000);
+    one.behindMs = 6_000;
+    await run(6_000);
+    expect([one, two, slices.get("replicas")]).toMatchObject([MOVED, UNDISTURBED, [two.ip]]);
+  });
+
+  test("stays stale when a member that cannot reach the source becomes its primary", async () => {
+    follow(60_000);
+    await run(6_000);
+    Object.assign(one, { mayWrite: true, site: follow(undefined) });
+    await run(1_000);
+    expect(one.drain.isStale).toBe(true);
+  });
+
+  test.each([{ delayMs: 3_600_000 }, { isArchiveOnly: true }])(
+    "keeps serving if it lags on purpose: %j",
+    async (site) => {
+      setIntent({ site });
+      follow(3_600_000);
+      await run(20_000);
+      expect([one, slices.get("replicas")]).toMatchObject([UNDISTURBED, [one.ip, two.ip]]);
+    },
+  );
 });
 
 describe("the samples of the primary's GTIDs", () => {

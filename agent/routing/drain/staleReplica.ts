@@ -1,4 +1,4 @@
-/** Moves the readers off a replica whose data is older than `maxLag`, in any topology (docs/adr/0153). */
+/** Moves the readers off a member whose data is older than `maxLag`, in any topology (docs/adr/0153). */
 import type { ClusterIntent } from "../../../api/wire/intent";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import type { PublishedEndpoint } from "../../../api/wire/publish";
@@ -6,22 +6,18 @@ import type { ReadServicesRequest, ReadServicesResponse } from "../../../api/wir
 import { getErrorMessage } from "../../../utils/errorMessage";
 import { FAST_ROUTING_MS, LateArrivalWatch } from "../../../utils/lateArrivals";
 import type { MemberMysqld } from "../../member/control";
-import type { ReaderEviction } from "../../mysqld/clients/staleReaders";
+import type { ReaderEviction, ReaderEvictionOptions } from "../../mysqld/clients/staleReaders";
 import type { AgentLogger } from "../../runtime/log";
 import type { EndpointPublishTarget } from "../publish";
-import {
-  decideStaleReaderAction,
-  MIN_SILENCE_MS,
-  recordPrimaryGtids,
-  updateStaleness,
-  type ReadServiceAddresses,
-  type StaleReaderAction,
-  type Staleness,
-} from "./staleness";
+import { listFreshPools } from "../publish/selectEndpoints";
+import { readSourceLagMs, recordPrimaryGtids, updateStaleness, type Staleness } from "./staleness";
 
 const REPEAT_MS = 1_000;
-/** The leader writes a slice at most once a second. */
-const PUBLISH_DELAY_MS = 1_000;
+/**
+ * The leader writes a slice within a second, and a probe confirms the new routes. Stale reads are worse than failed
+ * logins, so the readers are moved after this time even if that has not happened.
+ */
+const ROUTING_WAIT_MS = 2_500 + FAST_ROUTING_MS;
 
 export interface StaleReplicaDependencies {
   readonly self: Pick<PublishedEndpoint, "instance" | "ip">;
@@ -30,6 +26,7 @@ export interface StaleReplicaDependencies {
   /** As in `ReplicaDrainDependencies`. */
   readonly probeService: (service: string) => Promise<unknown>;
   readonly mayWrite: () => boolean;
+  readonly canCommit: () => boolean;
   readonly intent: () => ClusterIntent | undefined;
   /** @throws if no primary responds */
   readonly askPrimary: (request: ReadServicesRequest) => Promise<ReadServicesResponse>;
@@ -39,93 +36,124 @@ export interface StaleReplicaDependencies {
 }
 
 export interface StaleReplicaStatus {
+  /** Excludes the lag of a replica cluster's primary, which is no fault of this member. */
   readonly staleMs: number;
   readonly readers: MemberStatus["staleReaders"];
 }
 
+/**
+ * MySQL cannot tell which Service a connection came through, so monitors are admitted only while none leads here.
+ * - `unrouted`: no read Service routes to this member.
+ * - `routed`: one may still do so.
+ * - `cutOff`: nothing can remove the member from a Service, and any account may have been withdrawn.
+ */
+type Stage = "unrouted" | "routed" | "cutOff";
+
+const EVICTIONS: Readonly<Record<Stage, Omit<ReaderEvictionOptions, "isCancelled">>> = {
+  unrouted: { newSessions: "readers" },
+  routed: { newSessions: "all" },
+  cutOff: { newSessions: "all", interruptsReads: true },
+};
+
 interface ReaderPlan {
-  readonly action: StaleReaderAction;
-  /** Stale reads are worse than failed logins, so a refusal does not wait for slow nodes. */
+  /** A primary refuses no one, because `<cluster>-primary` leads to it. Its connections are only closed. */
+  readonly isPrimary: boolean;
   readonly dueAt: number;
-  /** Connections that are closed only once must not come back through a late route. */
-  readonly lateReaders: LateArrivalWatch;
-  eviction?: ReaderEviction;
+  /** Starts when the slices no longer list this member. */
+  lateReaders?: LateArrivalWatch;
+  isUnrouted?: boolean;
+  current?: { readonly stage: Stage; readonly eviction: ReaderEviction };
 }
 
-type Step = "ask" | "readSlices" | "enforce";
+type Step = "ask" | "checkRoutes" | "enforce";
 
 export class StaleReplicaDrain {
+  /** How far this cluster's primary is behind its source, as last measured or reported. */
+  sourceLagMs = 0;
+  /** When the cluster was last known to have all of its source's transactions. It outlasts a failover. */
+  private sourceCurrentAt: number;
   private staleness: Staleness;
-  /** Known only while the member is stale. */
-  private addresses: ReadServiceAddresses | undefined;
-  private addressesFromPrimaryAt = -Infinity;
+  private hadCaughtUp = false;
   private plan: ReaderPlan | undefined;
   private readonly running = new Set<Step>();
   /** When each step may start again. */
-  private readonly nextAt: Record<Step, number> = { ask: 0, readSlices: 0, enforce: 0 };
+  private readonly nextAt: Record<Step, number> = { ask: 0, checkRoutes: 0, enforce: 0 };
 
   constructor(private readonly dependencies: StaleReplicaDependencies) {
+    this.sourceCurrentAt = dependencies.now();
     this.staleness = { missing: [], contactAt: dependencies.now() };
   }
 
-  get status(): StaleReplicaStatus | undefined {
-    const { staleMs } = this.staleness;
-    if (staleMs === undefined) return undefined;
-    if (!this.plan || this.dependencies.mysql.snapshot().offline !== false)
-      return { staleMs, readers: undefined };
-    return { staleMs, readers: this.plan.action === "refuse" ? "moved" : "served" };
+  get isStale(): boolean {
+    return this.staleness.staleMs !== undefined;
   }
 
-  /** True if the member is stale, but `<cluster>-replicas` has nothing fresher. */
-  get isLastResort(): boolean {
-    return this.addresses?.["replicas"]?.includes(this.dependencies.self.ip) === true;
+  get status(): StaleReplicaStatus | undefined {
+    if (!this.isStale) return undefined;
+    const hasMoved = this.plan?.current !== undefined && this.dependencies.mysql.snapshot().offline === false;
+    return { staleMs: this.staleness.lagMs ?? 0, readers: hasMoved ? "moved" : undefined };
   }
 
   /** Call this several times a second. A step that hangs does not delay the others. Never rejects. */
   async poll(): Promise<void> {
-    const { self, mysql, mayWrite, intent, now } = this.dependencies;
-    const { executedGtids, lagMs = 0 } = mysql.snapshot();
-    const { members = [], maxLagMs = Infinity } = intent() ?? {};
-    const { pool, delayMs = 0 } = members.find(({ name }) => name === self.instance) ?? {};
+    const { mysql, mayWrite } = this.dependencies;
+    const { executedGtids, caughtUp = false } = mysql.snapshot();
     if (executedGtids === undefined) return;
-    if (mayWrite() || delayMs > 0) {
-      this.staleness = { missing: [], contactAt: now(), knowsPrimaryGtids: false };
-      this.updatePlan([]);
-      return this.runIfDue("enforce", () => this.enforce());
-    }
-    const wasStale = this.staleness.staleMs !== undefined;
-    this.staleness = updateStaleness(this.staleness, { at: now(), maxLagMs, executedGtids, lagMs });
-    const isStale = this.staleness.staleMs !== undefined;
-    if (isStale !== wasStale) this.hasten("ask");
-    const services = pool === undefined ? ["replicas"] : ["replicas", pool];
-    this.updatePlan(services);
-    const needsSlices = isStale && now() - this.addressesFromPrimaryAt > MIN_SILENCE_MS;
+    const isPrimary = mayWrite();
+    const wasStale = this.isStale;
+    this.measure(executedGtids, isPrimary);
+    if (this.isStale !== wasStale || caughtUp !== this.hadCaughtUp) this.hasten("ask");
+    this.hadCaughtUp = caughtUp;
+    this.updatePlan(isPrimary);
+    const { plan } = this;
     await Promise.all([
       this.runIfDue("enforce", () => this.enforce()),
-      this.runIfDue("ask", () => this.ask()),
-      needsSlices && this.runIfDue("readSlices", () => this.readSlices(services)),
+      !isPrimary && this.runIfDue("ask", () => this.ask()),
+      plan && plan.isUnrouted !== true && this.runIfDue("checkRoutes", () => this.checkRoutes(plan)),
     ]);
   }
 
-  private updatePlan(services: readonly string[]): void {
-    const { self, mysql, probeService, now, log } = this.dependencies;
-    const { staleMs } = this.staleness;
-    if (staleMs === undefined) this.addresses = undefined;
-    const action = this.addresses && decideStaleReaderAction(self.ip, services, this.addresses);
-    if (action === this.plan?.action) return;
-    const left = services.filter((service) => this.addresses?.[service]?.includes(self.ip) !== true);
-    const changedAt = now() + PUBLISH_DELAY_MS;
-    const lateReaders = new LateArrivalWatch(changedAt, {
-      countArrivals: () => mysql.countRejectedLogins(),
-      probe: () => Promise.all(left.map((service) => probeService(service))),
-      now,
+  private measure(executedGtids: string, isPrimary: boolean): void {
+    const { self, mysql, canCommit, intent, now } = this.dependencies;
+    const { lagMs = 0 } = mysql.snapshot();
+    const { members = [], maxLagMs = Infinity, writers } = intent() ?? {};
+    const { delayMs = 0 } = members.find(({ name }) => name === self.instance) ?? {};
+    const at = now();
+    if (isPrimary) this.staleness = recordPrimaryGtids(this.staleness, at, undefined);
+    if (canCommit()) this.measureSourceLag();
+    this.staleness = updateStaleness(this.staleness, {
+      at,
+      maxLagMs,
+      executedGtids,
+      // Only in a multi-primary group does the leader apply the transactions of other members.
+      lagMs: isPrimary && writers === undefined ? 0 : lagMs,
+      sourceLagMs: this.sourceLagMs,
+      isDelayed: delayMs > 0 && !isPrimary,
+      hasOtherWriters: writers !== undefined,
     });
-    this.plan = action && { action, dueAt: changedAt + FAST_ROUTING_MS, lateReaders };
+  }
+
+  private measureSourceLag(): void {
+    const { mysql, intent, now } = this.dependencies;
+    const [site, source] = [mysql.snapshot().site, intent()?.site];
+    // A leader reports no site while its role is changing.
+    if (site === undefined && source !== undefined) return;
+    this.recordSourceLag(readSourceLagMs(site, source) ?? now() - this.sourceCurrentAt);
+  }
+
+  private recordSourceLag(lagMs: number): void {
+    this.sourceLagMs = Math.round(lagMs);
+    this.sourceCurrentAt = this.dependencies.now() - lagMs;
+  }
+
+  private updatePlan(isPrimary: boolean): void {
+    const { now, log } = this.dependencies;
+    const { staleMs } = this.staleness;
+    if (staleMs === undefined ? this.plan === undefined : this.plan?.isPrimary === isPrimary) return;
+    this.plan = staleMs === undefined ? undefined : { isPrimary, dueAt: now() + ROUTING_WAIT_MS };
     this.hasten("enforce");
-    if (action === undefined) log.info({}, "the data is no longer stale");
-    else if (action === "keep")
-      log.warn({ staleMs }, "the data is stale, but no fresher member is available");
-    else log.warn({ staleMs, action }, "the data is stale; moving the readers to fresher members");
+    if (staleMs === undefined) log.info({}, "the data is no longer stale");
+    else log.warn({ staleMs }, "the data is stale; leaving the read Services");
   }
 
   private async ask(): Promise<void> {
@@ -137,41 +165,44 @@ export class StaleReplicaDrain {
     );
     if (response === undefined) return;
     this.staleness = recordPrimaryGtids(this.staleness, now(), response.executed);
-    if (response.services === undefined) return;
-    this.addressesFromPrimaryAt = now();
-    if (staleMs !== undefined) this.addresses = response.services;
+    this.recordSourceLag(response.sourceLagMs ?? 0);
   }
 
-  /** If no primary exists, nothing has removed this member from the slices, so it keeps its readers. */
-  private async readSlices(services: readonly string[]): Promise<void> {
-    const { target, now } = this.dependencies;
-    const startedAt = now();
-    const entries = services.map((service) =>
-      target.slices.read(service).then(
-        (slice) => [[service, slice?.ips ?? []] as const],
-        () => [],
-      ),
-    );
-    const addresses = Object.fromEntries((await Promise.all(entries)).flat());
-    if (this.addressesFromPrimaryAt < startedAt) this.addresses = addresses;
+  /** A slice that cannot be read may still list this member. */
+  private async checkRoutes(plan: ReaderPlan): Promise<void> {
+    const { self, mysql, target, probeService, intent, now } = this.dependencies;
+    const services = ["replicas", ...listFreshPools(intent()?.members ?? [])];
+    if (plan.lateReaders || now() < plan.dueAt) this.hasten("checkRoutes");
+    if (!plan.lateReaders) {
+      const slices = await Promise.all(services.map((one) => target.slices.read(one))).catch(() => undefined);
+      if (!slices || slices.some((slice) => slice?.ips.includes(self.ip))) return;
+      plan.lateReaders = new LateArrivalWatch(now(), {
+        countArrivals: () => mysql.countRejectedLogins(),
+        probe: () => Promise.all(services.map((service) => probeService(service))),
+        now,
+      });
+    }
+    plan.isUnrouted = await plan.lateReaders.poll();
   }
 
   private async enforce(): Promise<void> {
     const { mysql, mayWrite, now } = this.dependencies;
     const { plan, staleness } = this;
     // A previous agent's refusal stays until this one knows better.
-    const isFresh = staleness.staleMs === undefined && staleness.knowsPrimaryGtids !== undefined;
-    if (plan ? plan.action !== "refuse" : isFresh) await mysql.staleReaders.admit();
-    if (plan === undefined || plan.action === "keep") return;
-    const isDue = plan.action === "refuse" ? now() >= plan.dueAt : await plan.lateReaders.poll();
-    if (!isDue) return this.hasten("enforce");
-    if (plan.action === "refuse") await mysql.staleReaders.refuse();
-    plan.eviction ??= mysql.staleReaders.createEviction({
-      includesNewSessions: plan.action === "refuse",
-      isCancelled: () => this.plan !== plan || mayWrite(),
-    });
+    if (plan ? plan.isPrimary : staleness.knowsPrimaryGtids !== undefined) await mysql.staleReaders.admit();
+    if (plan === undefined) return;
+    const stage = staleness.isCutOff === true ? "cutOff" : plan.isUnrouted === true ? "unrouted" : "routed";
+    if (stage !== "unrouted" && now() < plan.dueAt && !plan.current) return this.hasten("enforce");
+    if (!plan.isPrimary) await mysql.staleReaders.refuse({ admitsMonitors: stage === "unrouted" });
+    if (plan.current?.stage !== stage) {
+      const eviction = mysql.staleReaders.createEviction({
+        ...(plan.isPrimary ? { newSessions: "none" } : EVICTIONS[stage]),
+        isCancelled: () => this.plan !== plan || mayWrite() !== plan.isPrimary,
+      });
+      plan.current = { stage, eviction };
+    }
     // A session that has finished its statement must not get time for many more.
-    if ((await plan.eviction.closeSessions()) > 0) this.hasten("enforce");
+    if ((await plan.current.eviction.closeSessions()) > 0) this.hasten("enforce");
   }
 
   private async runIfDue(step: Step, work: () => Promise<void>): Promise<void> {

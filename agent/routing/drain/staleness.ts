@@ -1,11 +1,11 @@
-/** Decides whether a replica's data is stale, and what becomes of its readers (docs/adr/0153). Pure. */
+/** Measures the age of a member's data (docs/adr/0153). Pure. */
 import { containsGtidSet, parseGtidSet, type GtidSet, type GtidText } from "../../../api/mysql/gtid";
-import type { ReadServicesResponse } from "../../../api/wire/readServices";
+import type { ClusterIntent } from "../../../api/wire/intent";
+import { SITE_PHASE, type SiteReplicationStatus } from "../../../api/wire/site";
+import { mayServeReads } from "../freshness";
 
 /** A shorter silence of the primary is a failover or a lost request, however low `maxLag` is. */
-export const MIN_SILENCE_MS = 3_000;
-/** A stale replica is fresh again at this share of `maxLag`, so that it does not flap around the limit. */
-const RECOVERY_SHARE = 0.5;
+const MIN_SILENCE_MS = 3_000;
 /** Samples are at least this share of the lag apart, which bounds their number while an applier is stopped. */
 const SAMPLE_SPACING = 0.01;
 
@@ -17,8 +17,12 @@ export interface Staleness {
   readonly contactAt: number;
   /** Undefined before the first response, and false if the primary does not report its GTIDs. */
   readonly knowsPrimaryGtids?: boolean;
+  /** How far the member is behind its own cluster's primary. */
+  readonly lagMs?: number;
   /** The age of the data. Undefined while it is fresh. */
   readonly staleMs?: number;
+  /** No primary has responded for `maxLag`, so the member has not learnt of withdrawn accounts either. */
+  readonly isCutOff?: boolean;
 }
 
 export function recordPrimaryGtids(before: Staleness, at: number, executed: GtidText | undefined): Staleness {
@@ -37,39 +41,38 @@ export interface StalenessObservation {
   readonly executedGtids: GtidText;
   /** The lag of member/lag.ts. It covers a backlog from before the first sample, but not a slow receiver. */
   readonly lagMs: number;
+  /** How far the cluster's primary is behind its source. */
+  readonly sourceLagMs: number;
+  /** A delayed replica's data is old on purpose, so only the silence of the primary counts. */
+  readonly isDelayed: boolean;
+  /** In a multi-primary group, the leader may itself lack the transactions of other members. */
+  readonly hasOtherWriters: boolean;
 }
 
 export function updateStaleness(before: Staleness, observation: StalenessObservation): Staleness {
-  const { at, maxLagMs, executedGtids, lagMs } = observation;
+  const { at, maxLagMs, executedGtids, lagMs, sourceLagMs, isDelayed, hasOtherWriters } = observation;
   const executed = parseGtidSet(before.missing.length === 0 ? "" : executedGtids);
   const missing = before.missing.filter(({ gtids }) => !containsGtidSet(executed, gtids));
-  const hasEverything = before.knowsPrimaryGtids === true && missing.length === 0;
+  const hasEverything = before.knowsPrimaryGtids === true && missing.length === 0 && !hasOtherWriters;
   const behindMs = hasEverything ? 0 : Math.max(lagMs, at - (missing[0]?.at ?? at));
-  const isCutOff = at - before.contactAt > MIN_SILENCE_MS;
-  const ageMs = Math.round(Math.max(behindMs, isCutOff ? at - before.contactAt : 0));
-  const staysStale = before.staleMs !== undefined && (isCutOff || ageMs > RECOVERY_SHARE * maxLagMs);
-  return { ...before, missing, staleMs: ageMs > maxLagMs || staysStale ? ageMs : undefined };
+  const silentMs = at - before.contactAt > MIN_SILENCE_MS ? at - before.contactAt : 0;
+  const ownMs = Math.round(Math.max(isDelayed ? 0 : behindMs, silentMs));
+  const ageMs = ownMs + (isDelayed ? 0 : sourceLagMs);
+  const wasStale = before.staleMs !== undefined;
+  const isFresh = mayServeReads(ageMs, maxLagMs, { wasStale }) && !(wasStale && silentMs > 0);
+  const isCutOff = !mayServeReads(silentMs, maxLagMs);
+  return { ...before, missing, lagMs: ownMs, staleMs: isFresh ? undefined : ageMs, isCutOff };
 }
 
-/** The addresses behind each read Service. A Service whose endpoints could not be read is missing. */
-export type ReadServiceAddresses = NonNullable<ReadServicesResponse["services"]>;
-
 /**
- * - `keep`: none of the member's Services has a fresher member.
- * - `reconnect`: one has, but another still routes here. A connection does not show which Service it came
- *   through, so all are closed once, and only the clients of the second Service return.
- * - `refuse`: the connections are closed, and new ones are refused.
+ * Returns how far a primary is behind its source. That is 0 for a cluster that accepts writes or lags on
+ * purpose, and undefined while the source cannot be reached.
  */
-export type StaleReaderAction = "keep" | "reconnect" | "refuse";
-
-/** A member that cannot read the endpoints is probably isolated, and assumes that it has been replaced. */
-export function decideStaleReaderAction(
-  ownIp: string,
-  ownServices: readonly string[],
-  addresses: ReadServiceAddresses,
-): StaleReaderAction {
-  const lists = ownServices.map((service) => addresses[service]);
-  const isReplaced = lists.some((ips) => ips === undefined || (ips.length > 0 && !ips.includes(ownIp)));
-  if (!isReplaced) return "keep";
-  return lists.some((ips) => ips?.includes(ownIp)) ? "reconnect" : "refuse";
+export function readSourceLagMs(
+  site: Pick<SiteReplicationStatus, "phase" | "lagMs"> | undefined,
+  source: ClusterIntent["site"],
+): number | undefined {
+  const isReplicaCluster = site?.phase === SITE_PHASE.replica || site?.phase === SITE_PHASE.rejoining;
+  const lagsOnPurpose = (source?.delayMs ?? 0) > 0 || source?.isArchiveOnly === true;
+  return isReplicaCluster && !lagsOnPurpose ? site.lagMs : 0;
 }

@@ -9,6 +9,7 @@ import type { EndpointPublishTarget, ProxyPauseTracker } from "../publish";
 import { sleep } from "../../runtime/sleep";
 import type { LeadershipEpoch, ReadEndpointCandidate } from "../../topology/member";
 import type { ReplicationTopology } from "../../topology/topology";
+import { mayServeReads } from "../freshness";
 import { runWithinGracePeriod } from "./gracePeriod";
 
 /** ProxySQL holds a connection for ten seconds after an insert, and looks for expired holds every second. */
@@ -129,7 +130,9 @@ export class SwitchoverDrain {
 
   private async drainTarget(plan: SwitchoverPlan, to: string): Promise<void> {
     const { topology, requestDrain, maxLagMs, onChange } = this.dependencies;
-    const serving = topology.readers().filter(({ serving, lagMs }) => serving && lagMs <= maxLagMs());
+    const serving = topology
+      .readers()
+      .filter(({ serving, lagMs }) => serving && mayServeReads(lagMs, maxLagMs()));
     // Readers that fell back to this member would be disconnected a second time.
     if (serving.every(({ instance }) => instance === to)) return;
     if ((await requestDrain(to, "GET")).connections === 0) return;

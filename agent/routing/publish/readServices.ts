@@ -1,48 +1,49 @@
-/** The primary's side of api/wire/readServices.ts: it keeps stale replicas out of the read Services. */
+/** The primary's side of api/wire/readServices.ts: it keeps stale members out of the read Services. */
 import type { ClusterIntent } from "../../../api/wire/intent";
-import type { PublishedEndpoint } from "../../../api/wire/publish";
 import type { ReadServicesRequest, ReadServicesResponse } from "../../../api/wire/readServices";
 import type { ReadEndpointCandidate } from "../../topology/member";
-import { selectReadServices } from "./selectEndpoints";
 
 /** A replica repeats its report every second. */
 const REPORT_EXPIRY_MS = 5_000;
 
 export interface ReadServiceDirectoryDependencies {
-  readonly self: PublishedEndpoint;
   readonly readers: () => readonly ReadEndpointCandidate[];
   readonly canCommit: () => boolean;
   readonly executedGtids: () => string | undefined;
+  /** The state of this member's own data. */
+  readonly own: { readonly isStale: boolean; readonly sourceLagMs: number };
   readonly intent: () => ClusterIntent | undefined;
   /** Monotonic ms. */
   readonly now: () => number;
 }
 
 export class ReadServiceDirectory {
-  private readonly reports = new Map<string, { readonly staleMs: number; readonly at: number }>();
+  /** When each replica last reported that it must not serve reads. */
+  private readonly staleAt = new Map<string, number>();
 
   constructor(private readonly dependencies: ReadServiceDirectoryDependencies) {}
 
-  /** The topology's readers, in which a replica exceeds `maxLag` for as long as it reports being stale. */
+  /** The topology's readers. Their lag includes that of this cluster, and is infinite while they report being stale. */
   readers(): readonly ReadEndpointCandidate[] {
-    const { readers, intent, now } = this.dependencies;
+    const { readers, own, now } = this.dependencies;
     return readers().map((reader) => {
-      const report = this.reports.get(reader.instance);
-      if (report === undefined || now() - report.at > REPORT_EXPIRY_MS) return reader;
-      return { ...reader, lagMs: Math.max(reader.lagMs, report.staleMs, (intent()?.maxLagMs ?? 0) + 1) };
+      const isStale = now() - (this.staleAt.get(reader.instance) ?? -Infinity) <= REPORT_EXPIRY_MS;
+      return { ...reader, lagMs: isStale ? Infinity : reader.lagMs + own.sourceLagMs };
     });
+  }
+
+  /** The intent, in which a primary whose own data is stale serves no reads. */
+  intent(): ClusterIntent | undefined {
+    const intent = this.dependencies.intent();
+    return intent && this.dependencies.own.isStale ? { ...intent, usePrimary: "never" } : intent;
   }
 
   /** Returns undefined unless this member is the primary. */
   handleReport({ instance, staleMs, isCatchingUp }: ReadServicesRequest): ReadServicesResponse | undefined {
-    const { self, canCommit, executedGtids, intent, now } = this.dependencies;
-    const policy = intent();
-    if (!policy || !canCommit()) return undefined;
-    if (staleMs === undefined) this.reports.delete(instance);
-    else this.reports.set(instance, { staleMs: isCatchingUp ? Infinity : staleMs, at: now() });
-    const services = [...selectReadServices(self, policy, this.readers())].map(
-      ([service, endpoints]) => [service, endpoints.map(({ ip }) => ip)] as const,
-    );
-    return { executed: executedGtids(), services: Object.fromEntries(services) };
+    const { canCommit, executedGtids, own, now } = this.dependencies;
+    if (!canCommit()) return undefined;
+    if (staleMs === undefined && !isCatchingUp) this.staleAt.delete(instance);
+    else this.staleAt.set(instance, now());
+    return { executed: executedGtids(), ...(own.sourceLagMs > 0 && { sourceLagMs: own.sourceLagMs }) };
   }
 }

@@ -51,6 +51,12 @@ describe("the replicas Service", () => {
       expected: ["shop-2"],
     },
     {
+      name: "is empty if all replicas are stale and the primary may not be used",
+      peers: [peer("shop-1.b", { lagMs: 10_001 })],
+      usePrimary: "never",
+      expected: [],
+    },
+    {
       name: "excludes a replica with unknown lag",
       peers: [peer("shop-1.b", { lagMs: Infinity })],
       usePrimary: "never",
@@ -109,14 +115,14 @@ describe("a read replica pool's Service", () => {
     expected: Record<string, string[]>;
   }[] = [
     {
-      name: "includes only the pool's own members, even if all are stale",
+      name: "falls back to the replicas Service only if all of the pool's members are stale",
       members: [
         { name: "shop-0", role: "voter" },
         { name: "shop-eu-0", role: "learner", pool: "eu" },
         { name: "shop-us-0", role: "learner", pool: "us" },
       ],
       peers: [peer("shop-1.b"), peer("shop-eu-0.x"), peer("shop-us-0.y", { lagMs: 10_001 })],
-      expected: { eu: ["shop-eu-0"], us: ["shop-us-0"] },
+      expected: { eu: ["shop-eu-0"], us: ["shop-0"] },
     },
     {
       name: "excludes a stale member if the pool has a fresh one",
@@ -131,19 +137,27 @@ describe("a read replica pool's Service", () => {
       expected: { old: ["shop-old-0"] },
     },
     {
-      name: "excludes an unresponsive member",
-      members: [{ name: "shop-eu-0", role: "learner", pool: "eu" }],
-      peers: [peer("shop-eu-0.x", {}, -1500)],
-      expected: { eu: [] },
+      name: "replaces an unresponsive member, unless it is delayed",
+      members: [
+        { name: "shop-eu-0", role: "learner", pool: "eu" },
+        { name: "shop-old-0", role: "learner", pool: "old", delayMs: 3_600_000 },
+      ],
+      peers: [peer("shop-eu-0.x", {}, -1500), peer("shop-old-0.x", {}, -1500)],
+      expected: { eu: ["shop-0"], old: [] },
     },
   ];
   test.each(cases)("$name", ({ members, peers, expected }) => {
     const poolsIn = (term: number) =>
-      selectPoolEndpoints({ readers: buildReaders(peers, term), members, maxLagMs: 10_000 });
+      selectPoolEndpoints({
+        readers: buildReaders(peers, term),
+        members,
+        maxLagMs: 10_000,
+        fallback: [self],
+      });
     const named = [...poolsIn(TERM)].map(([pool, list]) => [pool, list.map((one) => one.instance)]);
     expect(Object.fromEntries(named)).toEqual(expected);
     const elsewhere = poolsIn(TERM + 1);
-    if (members.some(({ delayMs }) => delayMs)) expect([...elsewhere.values()].flat()).toEqual([]);
+    if (members.some(({ delayMs }) => delayMs)) expect(elsewhere.get("old")).toEqual([]);
   });
 });
 

@@ -3,6 +3,7 @@ import type { ClusterIntent, DesiredMember } from "../../../api/wire/intent";
 import type { PublishedEndpoint } from "../../../api/wire/publish";
 import { resourceNames } from "../../../api/kinds/names";
 import type { ReadEndpointCandidate } from "../../topology/member";
+import { mayServeReads } from "../freshness";
 
 export interface ReplicaEndpointsInput {
   /** The members that have responded recently. */
@@ -17,29 +18,16 @@ export interface ReplicaEndpointsInput {
 /** Returns the endpoints of `<cluster>-replicas`, sorted by instance. */
 export function selectReplicaEndpoints(input: ReplicaEndpointsInput): readonly PublishedEndpoint[] {
   const { readers, self, usePrimary, desiredInstances, maxLagMs } = input;
-  const serving = readers
+  const fresh = readers
     .filter(({ instance }) => desiredInstances === undefined || desiredInstances.includes(instance))
-    .filter((reader) => reader.serving && reader.ip !== "");
-  const fresh = serving.filter(({ lagMs }) => lagMs <= maxLagMs);
+    .filter((reader) => isFreshReader(reader, maxLagMs));
   const withPrimary = usePrimary === "always" || (usePrimary === "fallback" && fresh.length === 0);
-  const all = withPrimary
-    ? [...fresh.map(toEndpoint), self]
-    : selectFreshest(serving, maxLagMs).map(toEndpoint);
+  const all = [...fresh.map(toEndpoint), ...(withPrimary ? [self] : [])];
   return all.sort((a, b) => (a.instance < b.instance ? -1 : 1));
 }
 
-/** Stale replicas with a similar lag share the load, so that clients are not moved back and forth. */
-const SIMILAR_LAG_FACTOR = 2;
-
-/** Returns the replicas within `maxLagMs`. If there are none, the Service keeps the least stale ones. */
-function selectFreshest(
-  serving: readonly ReadEndpointCandidate[],
-  maxLagMs: number,
-): readonly ReadEndpointCandidate[] {
-  const leastLagMs = Math.min(...serving.map(({ lagMs }) => lagMs));
-  const limitMs = leastLagMs <= maxLagMs ? maxLagMs : SIMILAR_LAG_FACTOR * leastLagMs;
-  return serving.filter(({ lagMs }) => Number.isFinite(lagMs) && lagMs <= limitMs);
-}
+const isFreshReader = ({ serving, ip, lagMs }: ReadEndpointCandidate, maxLagMs: number): boolean =>
+  serving && ip !== "" && mayServeReads(lagMs, maxLagMs);
 
 /** Returns the endpoints of `replicas` and of each pool. */
 export function selectReadServices(
@@ -48,10 +36,8 @@ export function selectReadServices(
   readers: readonly ReadEndpointCandidate[],
 ): ReadonlyMap<string, readonly PublishedEndpoint[]> {
   const desiredInstances = members.map(({ name }) => name);
-  return new Map([
-    ["replicas", selectReplicaEndpoints({ readers, maxLagMs, self, usePrimary, desiredInstances })],
-    ...selectPoolEndpoints({ readers, maxLagMs, members }),
-  ]);
+  const fallback = selectReplicaEndpoints({ readers, maxLagMs, self, usePrimary, desiredInstances });
+  return new Map([["replicas", fallback], ...selectPoolEndpoints({ readers, maxLagMs, members, fallback })]);
 }
 
 /** Returns the leader and, with `group.writers: all`, the other writers. */
@@ -69,30 +55,37 @@ export function selectPrimaryEndpoints(
 
 export interface PoolEndpointsInput extends Pick<ReplicaEndpointsInput, "readers" | "maxLagMs"> {
   readonly members: readonly DesiredMember[];
+  /** The endpoints of `<cluster>-replicas`. */
+  readonly fallback: readonly PublishedEndpoint[];
 }
 
 /**
- * Returns the endpoints of each read replica pool by pool name, with an empty list if no member is serving. A
- * delayed replica lags on purpose, so it only has to replicate from this leader.
+ * Returns the endpoints of each read replica pool by pool name. A delayed replica lags on purpose, so it only has
+ * to replicate from this leader. Its pool has no fallback, because its clients expect old data.
  */
 export function selectPoolEndpoints({
   readers,
   maxLagMs,
   members,
+  fallback,
 }: PoolEndpointsInput): ReadonlyMap<string, readonly PublishedEndpoint[]> {
-  const pools = new Map<string, ReadEndpointCandidate[]>();
+  const pools = new Map<string, readonly PublishedEndpoint[]>();
   for (const { name, pool, delayMs = 0 } of members) {
     if (pool === undefined) continue;
     const serving = readers
-      .filter(({ instance, ip }) => instance === name && ip !== "")
+      .filter(({ instance }) => instance === name)
       .map((reader) => (delayMs > 0 ? { ...reader, serving: reader.isReplicating, lagMs: 0 } : reader))
-      .filter((reader) => reader.serving);
-    pools.set(pool, [...(pools.get(pool) ?? []), ...serving]);
+      .filter((reader) => isFreshReader(reader, maxLagMs));
+    pools.set(pool, [...(pools.get(pool) ?? []), ...serving.map(toEndpoint)]);
   }
-  return new Map(
-    [...pools].map(([pool, serving]) => [pool, selectFreshest(serving, maxLagMs).map(toEndpoint)]),
-  );
+  for (const pool of listFreshPools(members)) if (pools.get(pool)?.length === 0) pools.set(pool, fallback);
+  return pools;
 }
+
+/** Returns the pools without a delay, to whose Services any fresh member can belong. */
+export const listFreshPools = (members: readonly DesiredMember[]): string[] => [
+  ...new Set(members.flatMap(({ pool, delayMs = 0 }) => (pool === undefined || delayMs > 0 ? [] : [pool]))),
+];
 
 /**
  * Returns the `previous` endpoints of a read Service that are no longer `ready`, but whose members still respond

@@ -338,7 +338,8 @@ function buildReplicatingCondition(facts: ClusterStatusContext): ConditionFindin
   const notes = describeUnwritableTables(members.leader?.unwritableTables);
   return trueCondition(
     "Replicating",
-    ["All members are ready and within the replication lag limit.", ...notes].join(" "),
+    ["All members are ready and within the replication lag limit.", ...notes].join(" ") +
+      describeStaleReads(members.statuses),
   );
 }
 
@@ -384,8 +385,8 @@ function buildAsyncCommitCondition({
   return falseCondition("FaultTolerant", "LossyAsync", text);
 }
 
-function describeStaleReads(statuses: readonly MemberStatus[]): string {
-  const names = statuses.filter(({ staleReaders }) => staleReaders === "served").map(({ name }) => name);
+export function describeStaleReads(statuses: readonly MemberStatus[]): string {
+  const names = statuses.filter(({ staleReaders }) => staleReaders === "moved").map(({ name }) => name);
   if (names.length === 0) return "";
-  return ` Reads from ${names.join(", ")} can be stale, because a read Service has no fresher member.`;
+  return ` Stale data keeps ${names.join(", ")} out of the read Services. To accept older data, raise spec.services.replicas.maxLag.`;
 }

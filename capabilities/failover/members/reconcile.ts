@@ -1,6 +1,7 @@
 /** Polls every agent for its status, and sends the intent to those that have an older one. */
 import { hideSecretOptionsInStatus } from "../../core/cluster/options/secretOptions";
 import { readForcedDemotion } from "../../../api/kinds/deposed";
+import { replicatesFromArchive } from "../../../api/kinds/externalSource";
 import { getReplicaClusterDelayMs } from "../../../api/kinds/siteDelay";
 import { namesClusterId, type ClusterIntent } from "../../../api/wire/intent";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
@@ -65,7 +66,9 @@ function buildSiteIntent({ cluster, observed, initialised }: ReconcileContext): 
     return { site: { ...observed.sourceCluster?.intent, deposed: { epoch, writer } } };
   const delayMs = getReplicaClusterDelayMs(cluster.spec);
   const delay = delayMs > 0 ? { delayMs } : {};
-  if (observed.sourceCluster) return { site: { ...observed.sourceCluster.intent, ...delay, ...copied } };
+  const archiveOnly = replicatesFromArchive(cluster.spec) && { isArchiveOnly: true };
+  if (observed.sourceCluster)
+    return { site: { ...observed.sourceCluster.intent, ...delay, ...archiveOnly, ...copied } };
   if (copied ?? (cluster.spec.replicaOf && !initialised)) return { site: { begins: true, ...delay } };
   // A reconcile that has not found the link must not remove the delay either.
   return delayMs > 0 ? { site: delay } : {};

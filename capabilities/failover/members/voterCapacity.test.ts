@@ -138,15 +138,18 @@ describe("the warning about a slow failover", () => {
     expect(evaluate("Replicating", { reports: both })).toMatch(/^False.Lagging.*A failover would be slow/);
   });
 
-  test.each([true, false])("Replicating names a replica that serves stale reads (ready: %s)", (ready) => {
-    const reports = {
-      "shop-1": { lagMs: 60_000, staleReaders: "served", ready },
-      "shop-2": { lagMs: 600_000, staleReaders: "moved" },
-    } as const;
-    expect(evaluate("Replicating", { reports })).toContain(
-      "Reads from shop-1 can be stale, because a read Service has no fresher member.",
-    );
-  });
+  test.each([true, false])(
+    "Replicating names a replica that has left the read Services (ready: %s)",
+    (ready) => {
+      const reports = {
+        "shop-1": { lagMs: 60_000, staleReaders: "moved", ready },
+        "shop-2": { lagMs: 11_000 },
+      } as const;
+      expect(evaluate("Replicating", { reports })).toContain(
+        "Stale data keeps shop-1 out of the read Services. To accept older data, raise spec.services.replicas.maxLag.",
+      );
+    },
+  );
 
   test("ignores slight lag and read replicas", () => {
     const reports = { "shop-1": { lagMs: 2_000 }, "shop-bi-0": { lagMs: 60_000 } };

@@ -24,6 +24,7 @@ import {
   type ConditionFinding,
   type ClusterStatus,
 } from "../../core/reconciler/statusFacts";
+import { describeStaleReads } from "../members/conditions";
 
 type ReplicaOfStatus = NonNullable<ClusterStatus["replicaOf"]>;
 
@@ -237,7 +238,7 @@ function reportLagging(
         falseCondition(
           "Replicating",
           "Lagging",
-          `Replication is ${Math.round(lagMs / 1_000)} s behind ${source}.`,
+          `Replication is ${Math.round(lagMs / 1_000)} s behind ${source}.${describeStaleReads(facts.members.statuses)}`,
         ),
       ]
     : [];
@@ -252,7 +253,11 @@ function reportProblem(
   if (linkStart !== undefined) return [falseCondition("Replicating", "Restarting", linkStart)];
   const cause = `${localStatus.problem}. ${describeRemedy(facts, localStatus, source)}`.trim();
   const broken = withOwnRemedy(
-    falseCondition("Replicating", "Broken", `Not replicating from ${source}: ${cause}`),
+    falseCondition(
+      "Replicating",
+      "Broken",
+      `Not replicating from ${source}: ${cause}${describeStaleReads(facts.members.statuses)}`,
+    ),
   );
   return localStatus.hasApplierError === true
     ? [broken, withOwnRemedy(stalledCondition("Broken", `Replication from ${source} has stopped: ${cause}`))]

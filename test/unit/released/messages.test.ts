@@ -25,8 +25,8 @@ const {
   ...otherSchemas
 } = createRequire(__filename)("../../released/messages/testdata/9a3ef729a.cjs");
 
-/** The previous release's schemas have these fields, but only the release before it read them. */
-const UNREAD_FIELDS = new Set(["fences", "keepsAccounts", "readsScrypt", "takesBack"]);
+/** The previous release's schemas have these fields, but neither it nor the current code depends on them. */
+const UNREAD_FIELDS = new Set(["fences", "keepsAccounts", "readsScrypt", "services", "takesBack"]);
 
 const omitUnreadFields = (message: unknown): object =>
   JSON.parse(JSON.stringify(message), (key, value) => (UNREAD_FIELDS.has(key) ? undefined : value));

@@ -1,8 +1,9 @@
 /** Checks what the clients of a read Service see when a replica's applier is blocked, or the replica is cut off. */
 import { connect } from "node:net";
 import { createConnection, createPool, type Connection, type Pool } from "mysql2/promise";
-import { beforeAll, expect, onTestFinished } from "vitest";
+import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { readEndpointSliceFile } from "../../../../agent/routing/publish";
+import { EXPORTER_USERNAME } from "../../../../api/wire/metrics";
 import { PROXY_PORTS } from "../../../../api/wire/proxy";
 import { createMemberNetworks, getInstanceLink, testInNamespace } from "../../../kit/faults/namespaces";
 import { healPartition, partitionFromPeers } from "../../../kit/faults/network";
@@ -12,11 +13,14 @@ import { LoopbackAccountsController } from "../../../kit/process/accountsControl
 import { LOOPBACK_PORTS, type LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { startGroupCluster } from "../../../kit/process/groupCluster";
 import { APPLICATION_LOGIN } from "../../../kit/process/podSetup";
+import { TwoSiteHarness } from "../../../kit/process/twoSites";
 import { HAPROXY_PACKAGES } from "../../../kit/proxy/packages";
 import { startProxyPod, waitForProxyReady } from "../../../kit/proxy/processes";
 import { waitForWritableCluster } from "../../../kit/proxy/scenarios";
 import { waitUntil } from "../../../kit/waits";
 
+const WATCHER = { user: "watcher", password: "watcher-pw" };
+const EXPORTER = { user: EXPORTER_USERNAME, password: "exporter-pw", database: undefined };
 const READ = "SELECT n, @@server_id server FROM app.counter";
 const PROXY_HOST = "127.0.0.100";
 
@@ -36,10 +40,12 @@ async function prepare(cluster: LoopbackCluster, primary: LoopbackInstance): Pro
   for (const statement of [
     "CREATE TABLE app.counter (id INT PRIMARY KEY, n INT)",
     "CREATE ROLE observer",
-    "GRANT REPLICATION CLIENT ON *.* TO observer",
+    "GRANT PROCESS ON *.* TO observer",
     "CREATE USER watcher IDENTIFIED BY 'watcher-pw'",
     "GRANT SELECT ON app.* TO watcher",
     "GRANT observer TO watcher",
+    `CREATE USER ${EXPORTER.user} IDENTIFIED BY '${EXPORTER.password}'`,
+    `GRANT PROCESS ON *.* TO ${EXPORTER.user}`,
     "INSERT INTO app.counter VALUES (1, 0)",
   ])
     await primary.sql(statement);
@@ -50,8 +56,8 @@ async function prepare(cluster: LoopbackCluster, primary: LoopbackInstance): Pro
   return scene;
 }
 
-const readService = async ({ cluster }: Scene): Promise<string[]> =>
-  (await readEndpointSliceFile(cluster.publishDirectory, "replicas"))?.endpoints.map(({ ip }) => ip) ?? [];
+const readService = async ({ cluster }: Pick<Scene, "cluster">, service = "replicas"): Promise<string[]> =>
+  (await readEndpointSliceFile(cluster.publishDirectory, service))?.endpoints.map(({ ip }) => ip) ?? [];
 
 async function waitForRecovery(scene: Scene): Promise<void> {
   const n = await increment(scene);
@@ -62,7 +68,7 @@ async function waitForRecovery(scene: Scene): Promise<void> {
     });
 }
 
-async function increment({ primary }: Scene): Promise<number> {
+async function increment({ primary }: Pick<Scene, "primary">): Promise<number> {
   await primary.sql("UPDATE app.counter SET n = n + 1");
   return Number((await primary.sql(READ))[0]?.["n"]);
 }
@@ -138,11 +144,11 @@ async function openPool(scene: Scene, proxy?: Address) {
 
 async function expectBlockedReplicaLosesReaders(scene: Scene, proxy?: Address): Promise<void> {
   const { replica, other, cluster } = scene;
-  const watcherLogin = { user: "watcher", password: "watcher-pw" };
   const pools = [await openPool(scene), ...(proxy ? [await openPool(scene, proxy)] : [])];
-  const [bystander, watcher, dump] = [
+  const [bystander, watcher, exporter, dump] = [
     await logIn(other),
-    await logIn(replica, watcherLogin),
+    await logIn(replica, WATCHER),
+    await logIn(replica, EXPORTER),
     await logIn(replica, { connectAttributes: { program_name: "mysqldump" } }),
   ];
   const [busy, report, snapshot, uncommitted] = [
@@ -151,12 +157,12 @@ async function expectBlockedReplicaLosesReaders(scene: Scene, proxy?: Address): 
     await logIn(replica),
     await logIn(replica),
   ];
-  await watcher.query("DO GET_LOCK('report', 0)");
+  await exporter.query("DO GET_LOCK('report', 0)");
   const reported = read(report, "SELECT GET_LOCK('report', 120) n");
   await snapshot.query("START TRANSACTION WITH CONSISTENT SNAPSHOT");
   await uncommitted.query("SET transaction_isolation = 'READ-COMMITTED', autocommit = 0");
   const old = await read(uncommitted);
-  const closed = waitForClose(uncommitted);
+  const closed = Promise.all([uncommitted, watcher].map(waitForClose));
   const release = await blockApplier(replica);
   const n = await increment(scene);
 
@@ -169,11 +175,11 @@ async function expectBlockedReplicaLosesReaders(scene: Scene, proxy?: Address): 
   expect(await readService(scene)).toEqual([other.host]);
   expect((await replica.status()).staleReaders).toBe("moved");
   expect(await readOnce(replica)).toBe("failed");
-  expect([await read(watcher), await readOnce(replica, watcherLogin)]).toEqual([old, old]);
+  await until("a monitor to be admitted", async () => (await readOnce(replica, WATCHER)) === old);
   expect([await read(dump), await read(snapshot), await read(bystander)]).toEqual([old, old, n]);
 
   const finished = Promise.all([report, snapshot].map(waitForClose));
-  await watcher.query("DO RELEASE_LOCK('report')");
+  await exporter.query("DO RELEASE_LOCK('report')");
   expect(await reported).toBe(1);
   await snapshot.query("COMMIT");
   await finished;
@@ -188,23 +194,17 @@ async function expectBlockedReplicaLosesReaders(scene: Scene, proxy?: Address): 
   expect(await readInitConnect()).toBe("SET @greeted = 1");
 }
 
-async function expectLastResortKeepsReaders(scene: Scene, proxy: Address): Promise<void> {
+async function expectNoLastResort(scene: Scene, proxy: Address): Promise<void> {
   const { cluster, replica, other } = scene;
   await cluster.putIntent({ usePrimary: "never" });
-  const reader = await logIn(replica);
-  const old = await read(reader);
+  const closed = waitForClose(await logIn(replica));
   const releases = [await blockApplier(replica), await blockApplier(other)];
-  await increment(scene);
-  await until("both replicas to serve stale data for longer than a move takes", async () => {
-    const statuses = await Promise.all([replica.status(), other.status()]);
-    return statuses.every(({ staleReaders, lagMs = 0 }) => staleReaders === "served" && lagMs > 9_000);
-  });
-  expect([await read(reader), await readOnce(replica), await readOnce(proxy)]).toEqual([old, old, old]);
-  expect(await readService(scene)).toHaveLength(2);
-  const closed = waitForClose(reader);
-  await cluster.putIntent({ usePrimary: "fallback" });
+  const n = await increment(scene);
+  await until("the read Service to be empty", async () => (await readService(scene)).length === 0);
   await closed;
-  expect(await readOnce(proxy)).toBe(Number(old) + 1);
+  expect([await readOnce(replica), await readOnce(proxy)]).toEqual(["failed", "failed"]);
+  await cluster.putIntent({ usePrimary: "fallback" });
+  await until("the proxy to read from the primary", async () => (await readOnce(proxy)) === n);
   for (const release of releases) release();
   await waitForRecovery(scene);
 }
@@ -213,7 +213,10 @@ async function expectWithdrawnSessionsEnd(scene: Scene, proxy: Address): Promise
   const { cluster, primary, replica, other } = scene;
   const controller = new LoopbackAccountsController(cluster);
   onTestFinished(() => controller.close());
-  const grants = [{ scope: "app.*", preset: "readOnly" as const }];
+  const grants = [
+    { scope: "app.*", preset: "readOnly" as const },
+    { scope: "*.*", preset: "monitor" as const },
+  ];
   const createUser = async (user: string) => {
     controller.applyUser(user, { grants });
     await controller.waitUntilReady("MySQLUser", user);
@@ -237,7 +240,9 @@ async function expectWithdrawnSessionsEnd(scene: Scene, proxy: Address): Promise
   expect(await read(bystander)).not.toBe("failed");
 
   const pools = [await openPool(scene), await openPool(scene, proxy)];
-  const closed = waitForClose(await logIn(replica, late));
+  const inTransaction = await logIn(replica, late);
+  await inTransaction.query("START TRANSACTION WITH CONSISTENT SNAPSHOT");
+  const closed = waitForClose(inTransaction);
   await partitionFromPeers(getInstanceLink(replica), [primary, other].map(getInstanceLink));
   controller.delete("MySQLUser", "late");
   const n = await increment(scene);
@@ -249,19 +254,17 @@ async function expectWithdrawnSessionsEnd(scene: Scene, proxy: Address): Promise
   await waitForRecovery(scene);
 }
 
-async function expectSurvivorKeepsReaders({ primary, replica, other }: Scene): Promise<void> {
-  const reader = await logIn(replica);
-  const n = await read(reader);
+async function expectSurvivorRefusesReaders({ primary, replica, other }: Scene): Promise<void> {
+  const readers = [await logIn(replica), await logIn(replica, WATCHER)];
+  const closed = Promise.all(readers.map(waitForClose));
   await Promise.all([primary.kill(), other.kill()]);
-  await until("the survivor to be alone for longer than a move takes", async () => {
-    const { staleReaders, lagMs = 0 } = await replica.status();
-    return staleReaders === "served" && lagMs > 9_000;
-  });
-  expect([await read(reader), await readOnce(replica)]).toEqual([n, n]);
+  await closed;
+  expect([await readOnce(replica), await readOnce(replica, WATCHER)]).toEqual(["failed", "failed"]);
+  expect(await read(await logIn(replica, EXPORTER), "SELECT 1 n")).toBe(1);
 }
 
 testInNamespace(
-  "readers leave a stale replica if a fresher member exists, also through HAProxy",
+  "readers leave a stale replica whether or not a fresher member exists, also through HAProxy",
   async () => {
     const cluster = await startRelaxedCluster(await createMemberNetworks());
     const processes = await TestProcessGroup.createTemporary("haproxy");
@@ -275,9 +278,9 @@ testInNamespace(
     await waitForProxyReady(await startProxyPod(processes, cluster, { host: PROXY_HOST }));
     const proxy = { host: PROXY_HOST, port: PROXY_PORTS.read };
     await expectBlockedReplicaLosesReaders(scene, proxy);
-    await expectLastResortKeepsReaders(scene, proxy);
+    await expectNoLastResort(scene, proxy);
     await expectWithdrawnSessionsEnd(scene, proxy);
-    await expectSurvivorKeepsReaders(scene);
+    await expectSurvivorRefusesReaders(scene);
   },
 );
 
@@ -300,4 +303,61 @@ testInNamespace("readers leave a stale member of a multi-primary group", async (
   });
   await waitForRecovery(scene);
   await expectBlockedReplicaLosesReaders(scene);
+
+  await cluster.putIntent({ usePrimary: "always" });
+  const isLeaderListed = async () => (await readService(scene)).includes(primary.host);
+  await until("the leader to serve reads", isLeaderListed);
+  const release = await blockApplier(primary);
+  await increment({ primary: scene.other });
+  await until("the stale leader to leave the read Service", async () => !(await isLeaderListed()));
+  release();
+  await until("the leader to return", isLeaderListed);
 });
+
+test("a stale pool falls back to a fresh member or is empty, unless maxLag accepts old data", async () => {
+  const cluster = await startRelaxedCluster({ subnet: 170, members: 1 });
+  onTestFinished(() => cluster.close());
+  const primary = await waitForWritableCluster(cluster);
+  await primary.sql("CREATE TABLE app.counter (id INT PRIMARY KEY, n INT)");
+  await primary.sql("INSERT INTO app.counter VALUES (1, 0)");
+  const pooled = await cluster.add({ role: "learner" });
+  const members = cluster.intent.members.map((one) =>
+    one.role === "learner" ? { ...one, pool: "reports" } : one,
+  );
+  await cluster.putIntent({ members, maxLagMs: 2_000 });
+  const expectEndpoint = (host: string) =>
+    until(
+      `the pool to route to "${host}"`,
+      async () => (await readService({ cluster }, "reports")).join() === host,
+    );
+  await expectEndpoint(pooled.host);
+  await until("the pool to have the row", async () => (await readOnce(pooled)) === 0);
+  const closed = waitForClose(await logIn(pooled));
+  await blockApplier(pooled);
+  await increment({ primary });
+  await expectEndpoint(primary.host);
+  await closed;
+  expect(await readOnce(pooled)).toBe("failed");
+  await cluster.putIntent({ usePrimary: "never" });
+  await expectEndpoint("");
+  await cluster.putIntent({ maxLagMs: 3_600_000 });
+  await expectEndpoint(pooled.host);
+  await until("the pool to serve the old row", async () => (await readOnce(pooled)) === 0);
+}, 280_000);
+
+test("a replica cluster's read Service is empty while its link is down", async () => {
+  const sites = new TwoSiteHarness(171);
+  onTestFinished(() => sites.close());
+  await sites.start({ a: 1, b: 1 });
+  const [cluster, primary] = [sites.clusters.b, await sites.leader("b")];
+  const countEndpoints = async () => (await readService({ cluster })).length;
+  await sites.waitUntilCaughtUp("b");
+  await until("the primary to serve reads", async () => (await countEndpoints()) === 1);
+  const closed = waitForClose(await logIn(primary));
+  await sites.stopLink("b");
+  await until("the read Service to be empty", async () => (await countEndpoints()) === 0);
+  await closed;
+  expect(await read(await logIn(primary), "SELECT 1 n")).toBe(1);
+  await sites.link("b");
+  await until("the primary to serve reads again", async () => (await countEndpoints()) === 1);
+}, 280_000);

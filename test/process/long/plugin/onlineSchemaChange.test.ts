@@ -133,8 +133,14 @@ test("the documented recipe pauses while a replica lags, and then changes the ta
   await waitForOutput(new RegExp(`Replica lag is \\d+ seconds on .*${replica.host}`));
   const copied = await countCopiedRows(primary);
   expect(copied).toBeLessThan(ROWS);
+  // A stale replica closes the tool's connection once.
+  await waitUntil(
+    "the replica to be stale",
+    async () => (await replica.status()).staleReaders === "moved",
+    LIMIT_MS,
+  );
   output = "";
-  await waitForOutput(/Replica lag is/);
+  await waitForOutput(/Replica lag is[^]*Replica lag is/);
   expect(await countCopiedRows(primary)).toBe(copied);
   await primary.sql(`UPDATE app.orders SET total = 2 WHERE id IN (1, ${ROWS})`);
 
