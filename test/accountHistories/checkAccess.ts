@@ -12,12 +12,14 @@ import {
   type Login,
   type Permissions,
 } from "./model/expectations";
-import type { Right } from "./model/privileges";
+import { STREAM, toRight, type Right } from "./model/privileges";
 import { judgeLogin, sharesConnections } from "./model/routes";
 import { findByName, type State, type User } from "./model/state";
 import { CLIENT_ADDRESSES, REQUIREMENTS, type ClusterEvent } from "./model/steps";
 import type { Route } from "./routes";
 import type { SharedCluster } from "./sharedCluster";
+
+const STREAMING = new Set([toRight(STREAM, { database: "*", table: "*" })]);
 
 export interface Problem {
   /** `excess` is access that should have ended, and has a deadline. `final` cannot go away by waiting. */
@@ -127,7 +129,7 @@ export class UserAccessChecker {
     // MySQL does not give an open session the roles and privileges that were added later.
     return compareRights(
       subject,
-      { ...onRoute(getPermissions(state, user, account), session.route), required: new Set() },
+      { ...this.onRoute(getPermissions(state, user, account), session.route), required: new Set() },
       outcomes,
     );
   }
@@ -173,7 +175,7 @@ export class UserAccessChecker {
     let problems: Problem[] = [{ kind: "excess", message: `${subject} can log in` }];
     if (account) {
       const permissions = {
-        ...onRoute(getPermissions(state, user, account), route),
+        ...this.onRoute(getPermissions(state, user, account), route),
         ...(isStale && { required: new Set<Right>() }),
       };
       problems = await this.checkRights(state, { ...client, member }, permissions, subject).catch(
@@ -214,6 +216,13 @@ export class UserAccessChecker {
       await runQuery(connection, `USE ${database}`).catch(() => undefined);
   }
 
+  /** With Raft, only the gateway streams the binary log. A group has no such restriction, so the check omits it. */
+  private onRoute(permissions: Permissions, route: Route | undefined): Permissions {
+    const direct = onDirectConnection(permissions);
+    if (this.shared.usesGroupReplication) return { ...direct, possible: direct.possible.union(STREAMING) };
+    return route?.name === "gateway" ? permissions : direct;
+  }
+
   private describe({ member, route }: Target): string {
     if (route) return `through the ${route.name}`;
     const { primary, behind } = this.shared;
@@ -225,10 +234,6 @@ export class UserAccessChecker {
     for (const { connection } of this.sessions) connection.destroy();
   }
 }
-
-/** Only the gateway lets an account stream the binary log. */
-const onRoute = (permissions: Permissions, route: Route | undefined): Permissions =>
-  route?.name === "gateway" ? permissions : onDirectConnection(permissions);
 
 function compareRights(
   subject: string,

@@ -63,7 +63,7 @@ export class SharedCluster {
 
   private constructor(
     readonly cluster: LoopbackCluster,
-    private readonly usesGroupReplication: boolean,
+    readonly usesGroupReplication: boolean,
   ) {
     this.controller = new LoopbackAccountsController(cluster);
     this.routes = new ClientRoutes(cluster, this.controller);
