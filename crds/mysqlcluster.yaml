@@ -3696,6 +3696,20 @@ spec:
                       hold: { type: string, maxLength: 16, description: "Identifies the restore in the annotation porpoise.dev/release-events." }
                       count: { type: integer, description: "Number of events." }
                       examples: { type: array, maxItems: 10, items: { type: string, maxLength: 129 }, description: "The first events, as database.event." }
+                lockedAccounts:
+                  type: array
+                  maxItems: 100
+                  x-kubernetes-list-type: atomic
+                  description: >-
+                    Accounts that came with restored or cloned data and are still locked, because the source may have
+                    withdrawn them. A MySQLUser with the same user name takes such an account over.
+                  items:
+                    type: object
+                    required: [user, host]
+                    properties:
+                      user: { type: string, maxLength: 32, description: "User name." }
+                      host: { type: string, maxLength: 255, description: "Host part of the account." }
+                      formerOwner: { type: string, maxLength: 320, description: "MySQLUser that owned the account in the source cluster, as namespace/name. Absent for an account that no MySQLUser owned." }
                 restored:
                   type: object
                   description: The backup from which the cluster was bootstrapped, if any.
@@ -3721,8 +3735,8 @@ spec:
                       maxItems: 128
                       x-kubernetes-list-type: atomic
                       description: >-
-                        Restored accounts that no MySQLUser declares and that can still log in with their previous
-                        passwords, such as api@%.
+                        Accounts that were created in SQL and could log in with their previous passwords after the
+                        restore, such as report@%. Only a restore to the latest transaction leaves them unlocked.
                       items: { type: string, maxLength: 320 }
                 tls:
                   type: object

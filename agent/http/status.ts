@@ -113,6 +113,7 @@ export function buildMemberStatus(input: MemberStatusInput): MemberStatus {
     reservedNames: snapshot.reservedNames,
     heldEvents: snapshot.heldEvents,
     binlogAccounts: snapshot.binlogAccounts,
+    lockedAccounts: snapshot.lockedAccounts,
     unusedBinlogUsers: snapshot.unusedBinlogUsers,
     replicaClusters: snapshot.replicaClusters,
     accountsDue: snapshot.needsAccountProvisioning,

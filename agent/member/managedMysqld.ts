@@ -48,6 +48,7 @@ import { watchBinlogReaders, type BinlogReaderWatcher } from "../accounts/binlog
 import { watchRemoteRootSessions } from "../accounts/system/rootAccess";
 import { startSystemAccountSync } from "../accounts/system/systemAccounts";
 import type { LeadershipEpoch } from "../topology/member";
+import { watchLockedCopies } from "../accounts/users/lockedCopies";
 import { DeclaredAccountsReconciler } from "../accounts/users/reconciler";
 import { WITHDRAWAL_POLL_INTERVAL_MS, type FetchWithdrawals } from "../mysqld/withdrawal/guard";
 import { AuthCacheWarmer } from "../accounts/users/logins/authCacheWarmer";
@@ -73,6 +74,7 @@ export abstract class ManagedMysqld implements MemberMysqld {
   private readonly disconnectRemoteRoot: () => Promise<void>;
   private readonly accounts: DeclaredAccountsReconciler;
   private readonly binlogReaders: BinlogReaderWatcher;
+  private readonly listLockedCopies: ReturnType<typeof watchLockedCopies>;
   protected readonly diskProbe: DiskProbe;
   private readonly load = new MemberLoadSampler(
     (sql) => this.server.session("observe").query(sql, DIAGNOSTIC_TIMEOUT_MS),
@@ -127,11 +129,9 @@ export abstract class ManagedMysqld implements MemberMysqld {
     const writesTerm = (): LeadershipEpoch | undefined => this.writesTerm();
     this.provisionAccounts = startSystemAccountSync(this.server, writesTerm);
     this.disconnectRemoteRoot = watchRemoteRootSessions(this.server);
-    this.binlogReaders = watchBinlogReaders(
-      this.server,
-      writesTerm,
-      () => this.getLastObservation().executedGtids,
-    );
+    const readExecutedGtids = (): string | undefined => this.getLastObservation().executedGtids;
+    this.binlogReaders = watchBinlogReaders(this.server, writesTerm, readExecutedGtids);
+    this.listLockedCopies = watchLockedCopies(this.server, writesTerm, readExecutedGtids);
     this.accounts = new DeclaredAccountsReconciler(this.server, writesTerm, () =>
       this.binlogReaders.refresh(),
     );
@@ -255,6 +255,7 @@ export abstract class ManagedMysqld implements MemberMysqld {
       reservedNames: openTerm === undefined || names.length === 0 ? undefined : names,
       heldEvents: this.scheduler.holds,
       binlogAccounts: this.binlogReaders.accounts,
+      lockedAccounts: this.listLockedCopies(),
       unusedBinlogUsers: this.binlogReaders.unusedUsers,
       replicaClusters: this.replicaClusters,
     };

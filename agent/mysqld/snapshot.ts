@@ -65,6 +65,7 @@ export interface MysqldSnapshot {
   readonly reservedNames?: readonly string[];
   readonly heldEvents?: MemberStatus["heldEvents"];
   readonly binlogAccounts?: MemberStatus["binlogAccounts"];
+  readonly lockedAccounts?: MemberStatus["lockedAccounts"];
   readonly unusedBinlogUsers?: readonly string[];
   readonly replicaClusters?: MemberStatus["replicaClusters"];
   readonly needsAccountProvisioning?: true;

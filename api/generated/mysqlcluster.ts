@@ -1823,6 +1823,15 @@ export interface MySQLClusterStatusHeldEventsItem {
   readonly examples: readonly string[];
 }
 
+export interface MySQLClusterStatusLockedAccountsItem {
+  /** User name. */
+  readonly user: string;
+  /** Host part of the account. */
+  readonly host: string;
+  /** MySQLUser that owned the account in the source cluster, as namespace/name. Absent for an account that no MySQLUser owned. */
+  readonly formerOwner?: string;
+}
+
 /** The backup from which the cluster was bootstrapped, if any. */
 export interface MySQLClusterStatusRestored {
   /** Name of the MySQLBackup. */
@@ -1837,7 +1846,7 @@ export interface MySQLClusterStatusRestored {
   readonly to?: string;
   /** GTID set of the restored data. */
   readonly gtid?: string;
-  /** Restored accounts that no MySQLUser declares and that can still log in with their previous passwords, such as api@%. */
+  /** Accounts that were created in SQL and could log in with their previous passwords after the restore, such as report@%. Only a restore to the latest transaction leaves them unlocked. */
   readonly accounts?: readonly string[];
 }
 
@@ -2006,6 +2015,8 @@ export interface MySQLClusterStatus {
   readonly bootstrapError?: string;
   /** Scheduled events that restores have disabled and that have not been released. */
   readonly heldEvents?: readonly MySQLClusterStatusHeldEventsItem[];
+  /** Accounts that came with restored or cloned data and are still locked, because the source may have withdrawn them. A MySQLUser with the same user name takes such an account over. */
+  readonly lockedAccounts?: readonly MySQLClusterStatusLockedAccountsItem[];
   /** The backup from which the cluster was bootstrapped, if any. */
   readonly restored?: MySQLClusterStatusRestored;
   /** The certificate that MySQL presents. */

@@ -43,6 +43,9 @@ export const ROOT_DYNAMIC_PRIVILEGES =
 /** The attribute of an account that is kept only as the definer of stored objects (docs/adr/0117). */
 export const CLOSED_ATTRIBUTE = "porpoise_closed";
 
+/** The attribute of an account that was locked because it came with restored or cloned data (docs/adr/0117). */
+export const COPIED_ATTRIBUTE = "porpoise_copied";
+
 /** The value of the `porpoise` attribute on the root account for network access (`spec.rootAccess`). */
 export const REMOTE_ROOT_ATTRIBUTE = "rootAccess";
 /** An SQL condition that selects that account in mysql.user. */

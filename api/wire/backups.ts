@@ -364,8 +364,8 @@ export interface RestoreJobConfig extends CommonJobConfig {
    */
   readonly options?: Readonly<Record<string, string>>;
   /**
-   * For a dump: the new cluster replicates from the dump's source, so it marks the source's GTIDs as
-   * executed.
+   * The new cluster replicates from the backup's source, so it keeps the source's accounts. A dump's restore
+   * also marks the source's GTIDs as executed.
    */
   readonly follows?: boolean;
 }
@@ -477,8 +477,8 @@ export type BackupJobResult =
       /** After a point-in-time recovery: the commit time of the last restored transaction. */
       readonly restoredTo?: string;
       /**
-       * After a restore: the accounts (user@host) that keep their password from the backup. The last entry
-       * may be a summary such as "and 7 more".
+       * After a restore: the accounts (user@host) that can log in with their password from the backup. The
+       * last entry may be a summary such as "and 7 more".
        */
       readonly accounts?: readonly string[];
       readonly application?: ApplicationNames;
@@ -500,8 +500,11 @@ export interface ApplicationNames {
   readonly database: string;
 }
 
+/** `managed` leaves out the accounts that were created in SQL. */
+export type AccountLockScope = "all" | "managed";
+
 /** What a Job reports about the accounts in the data. */
-export type RestoredAccounts = Pick<RestoredDataMarker, "accounts" | "application">;
+export type RestoredAccounts = Pick<RestoredDataMarker, "accounts" | "locks" | "application">;
 
 // Files for the agent of a restored cluster
 
@@ -523,8 +526,10 @@ export interface RestoredDataMarker {
   readonly restoredTo?: string;
   /** The serialised request, from which a retried Job recognises that the work is done. */
   readonly asked?: string;
-  /** The accounts in the data, as user@host, so that a repeated Job reports them too. */
+  /** The accounts that can still log in, as user@host, so that a repeated Job reports them too. */
   readonly accounts?: readonly string[];
+  /** The accounts that the agent locks before it opens the data. Absent unless they are another cluster's. */
+  readonly locks?: AccountLockScope;
   readonly application?: ApplicationNames;
   /** The warnings about the data, for the same purpose. */
   readonly warnings?: readonly string[];

@@ -1,6 +1,7 @@
 /** The response to GET /v1/status: a member's state as its own agent sees it. */
 import { fallback } from "valibot";
 import { BINLOG_ACCOUNTS_SCHEMA } from "./binlogAccounts";
+import { LOCKED_ACCOUNTS_SCHEMA } from "./lockedAccounts";
 import { CORRUPTION_SCHEMA } from "./corruption";
 import { DISK_PROBE_SCHEMA, MEMBER_LOAD_SCHEMA, WRITE_PROBE_SCHEMA } from "./diskProbe";
 import type { DesiredMemberRole } from "./intent";
@@ -399,6 +400,8 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
   reservedNames: maybe(listSchema(stringSchema)),
   /** On the primary of a cluster that restricts binary log clients. */
   binlogAccounts: maybe(BINLOG_ACCOUNTS_SCHEMA),
+  /** On a writable primary, once it has read its accounts. */
+  lockedAccounts: maybe(LOCKED_ACCOUNTS_SCHEMA),
   /** The users that have retained direct access to the binary log, and have long not used it on this member. */
   unusedBinlogUsers: maybe(listSchema(stringSchema)),
   /** On the primary: the accounts from the Secrets have not been created or checked yet. */

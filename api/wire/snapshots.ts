@@ -16,6 +16,8 @@ export interface AdoptSnapshotConfig extends Omit<CommonJobConfig, "store" | "ke
   readonly snapshot: string;
   /** If false, the scheduled events that were enabled stay enabled. */
   readonly holdEvents?: boolean;
+  /** The new cluster is a replica cluster, so it keeps the accounts of its source. */
+  readonly follows?: boolean;
   /** Where the data volume of the first instance is mounted. */
   readonly data: string;
   /** The cluster's options that mysqld needs in order to read the data. */

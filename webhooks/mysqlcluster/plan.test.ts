@@ -441,3 +441,12 @@ test("the plan of a rolling restart uses the cluster's last switchover instead o
     "plan: write downtime: about 2 s at the switchover, based on this cluster's last switchover",
   );
 });
+
+test("the plan of a restored cluster says how to open its copied accounts", () => {
+  const next = buildShopCluster({ bootstrap: { restore: { backup: "nightly" } } });
+  expect(listWarnings(next, undefined)).toEqual([
+    "plan: shop is restored from backup nightly",
+    "plan: Copied accounts stay locked until you apply their MySQLUsers with spec.cluster: shop",
+    "plan: Accounts that were created in SQL are locked. Review each, then run ALTER USER ... ACCOUNT UNLOCK",
+  ]);
+});

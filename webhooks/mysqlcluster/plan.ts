@@ -18,6 +18,7 @@ import { resolveComponentImage } from "../../api/mysql/images";
 import { hasWaiver } from "../../api/kinds/waivers";
 import { formatCount } from "../../utils/formatCount";
 import { describeEndingApprovals, describeRestrictedAccounts } from "./approvalPlan";
+import { describeCopiedAccounts } from "./copiedAccounts";
 import { describeClonesAfterRestart } from "./emptyDir";
 import { describeWriteDowntime } from "./downtime";
 import { describeVolumeReplacements, describeVolumeExpansions } from "./volumePlan";
@@ -35,7 +36,7 @@ import { isForbiddenDowngrade, resolvePreviousVersion } from "./version";
 
 type Spec = DefaultedMySQLClusterSpec;
 
-/** Returns the plan of an update or of a dry-run creation, unless the quiet annotation is set. */
+/** Returns the plan, unless the quiet annotation is set. A creation has its steps only in a dry run. */
 export function describeClusterChange({
   next,
   previous,
@@ -52,7 +53,11 @@ export function describeClusterChange({
     resolveComponentImage("engine", spec, { engine: resolveImageSource(spec) });
   const { name, namespace } = next.metadata;
   const after = applyClusterDefaults(next.spec);
-  if (previous === undefined) return facts.isDryRun === true ? describeCreation(name, after, engine) : [];
+  if (previous === undefined)
+    return [
+      ...describeCopiedAccounts({ next, facts }),
+      ...(facts.isDryRun === true ? describeCreation(name, after, engine) : []),
+    ];
   const specs = { before: applyClusterDefaults(previous.spec), after };
   const status = previous.status ?? next.status;
   const { observed, desired: requested } = buildUpdatePlanInput(name, specs, engine, facts.kubernetesMinor);

@@ -19,7 +19,7 @@ import { readRestoreMarker } from "../dataDirectory/restoreMarker";
 import { createByteRateLimiter, throttleStream } from "../job/rateLimiter";
 import { readBackupParts } from "../repository/backups/parts";
 import { assertVolumeEmpty, resolveRestoreDestination } from "../dataDirectory/target";
-import { listRestoredUserAccounts } from "../dataDirectory/restoredAccounts";
+import { decideAccountLocks, listRestoredUserAccounts } from "../dataDirectory/restoredAccounts";
 import { chooseApplication, listDatabaseGrants } from "../dataDirectory/restoredApplication";
 import { createZstdDecompressor } from "../../utils/zstd";
 import type { TableName } from "../../api/mysql/tableName";
@@ -81,7 +81,13 @@ export async function restoreLogicalBackup(
   const dataOptions = selectLoadOptions(manifest, config.options);
   const done = await readRestoreMarker(target, dependencies.progress);
   if (done?.path === path)
-    return { gtids: done.gtids, accounts: done.accounts, application: done.application, dataOptions };
+    return {
+      gtids: done.gtids,
+      accounts: done.accounts,
+      locks: done.locks,
+      application: done.application,
+      dataOptions,
+    };
   await assertVolumeEmpty(config.data);
   await assertBackupPartsStored(dependencies.store, path, manifest);
   const sourceOptions = getBackupDataOptions(manifest, config.options);
@@ -104,9 +110,10 @@ export async function restoreLogicalBackup(
     );
     // These rows tell the agent which accounts to lock or give new passwords
     // (agent/mysqld/credentials/restoredAccounts.ts).
-    for (const name of manifest.administrators)
+    const { administrators, owners = [] } = manifest;
+    for (const name of [...administrators.map((one) => `root:${one}`), ...owners.map((one) => `app:${one}`)])
       await server.query(
-        `REPLACE INTO porpoise.account (name, salt, digest) VALUES (${quoteString(`root:${name}`)}, '', '')`,
+        `REPLACE INTO porpoise.account (name, salt, digest) VALUES (${quoteString(name)}, '', '')`,
       );
     await reviewRestoredData(server, { ...config, isFromDump: true }, sourceOptions, dependencies.progress);
     const { dualPasswordAccounts = [] } = manifest;
@@ -114,13 +121,10 @@ export async function restoreLogicalBackup(
       dependencies.progress.warn?.(
         `A dump has no secondary passwords, so clients of these accounts need the primary one: ${dualPasswordAccounts.join(", ")}.`,
       );
-    const { owners = [] } = manifest;
-    const grants = (await listDatabaseGrants(server)).map((one) => ({
-      ...one,
-      isOwner: owners.includes(one.username),
-    }));
-    const application = chooseApplication(grants, config.sourceApplication);
-    accounts = { accounts: await listRestoredUserAccounts(server), application };
+    accounts = {
+      ...decideAccountLocks(config, { accounts: await listRestoredUserAccounts(server) }),
+      application: chooseApplication(await listDatabaseGrants(server), config.sourceApplication),
+    };
     if (config.follows === true) for (const one of buildReplicaStatements(manifest)) await server.query(one);
   });
   return { gtids, ...accounts, dataOptions };

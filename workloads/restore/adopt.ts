@@ -10,6 +10,7 @@ import type { GtidText } from "../../api/mysql/gtid";
 import { listDataDirectory } from "../repository/backups/tar";
 import { buildJobMysqldConfig, readMysqldBinaryVersion } from "../job/mysqld";
 import { commitRestoredDatadir, readRestoreMarker, getPartialDatadir } from "../dataDirectory/restoreMarker";
+import { decideAccountLocks } from "../dataDirectory/restoredAccounts";
 import { chooseApplication } from "../dataDirectory/restoredApplication";
 import { inspectDataDirectory } from "../dataDirectory/inspectData";
 import { resolveRestoreDestination } from "../dataDirectory/target";
@@ -22,7 +23,7 @@ export interface AdoptedVolumeResult extends RestoredAccounts {
   readonly gtids: GtidText;
   readonly version: string;
   readonly dataBytes: number;
-  /** The user accounts, as user@host. */
+  /** The accounts that can still log in, as user@host. */
   readonly accounts: readonly string[];
 }
 
@@ -50,6 +51,7 @@ export async function adoptSnapshotVolume(
       gtids: done.gtids,
       dataBytes: 0,
       accounts: done.accounts ?? [],
+      locks: done.locks,
       application: done.application,
     };
   const partial = getPartialDatadir(target);
@@ -62,17 +64,19 @@ export async function adoptSnapshotVolume(
   const { gtids, accounts, grants } = await inspectDataDirectory(mysqld, partial, options, (server) =>
     reviewRestoredData(server, config, options, dependencies.progress),
   );
-  const application = chooseApplication(grants, undefined);
+  const restored = {
+    ...decideAccountLocks(config, { accounts }),
+    application: chooseApplication(grants, undefined),
+  };
   const dataBytes = (await listDataDirectory(partial)).reduce((sum, { bytes }) => sum + bytes, 0);
   await commitRestoredDatadir(target, {
     path,
     clusterId: "",
     gtids,
-    accounts,
-    application,
+    ...restored,
     warnings: dependencies.progress.warnings,
   });
-  return { ...summary, gtids, dataBytes, accounts, application };
+  return { ...summary, gtids, dataBytes, ...restored };
 }
 
 /** Tries the standard location first, because a Porpoise volume may also hold data that was set aside. */

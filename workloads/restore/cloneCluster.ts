@@ -19,6 +19,7 @@ import {
   reopenRestoredDatadir,
   getPartialDatadir,
 } from "../dataDirectory/restoreMarker";
+import { decideAccountLocks } from "../dataDirectory/restoredAccounts";
 import { chooseApplication } from "../dataDirectory/restoredApplication";
 import { inspectDataDirectory } from "../dataDirectory/inspectData";
 import { markCorruptTablespaces } from "../dataDirectory/verify";
@@ -36,7 +37,7 @@ import { reportFindings } from "../job/differences";
 export interface ClusterCloneResult extends RestoredAccounts {
   readonly path: string;
   readonly gtids: GtidText;
-  /** The user accounts, as user@host. */
+  /** The accounts that can still log in, as user@host. */
   readonly accounts: readonly string[];
 }
 
@@ -51,7 +52,13 @@ export async function cloneCluster(
   if (beside) await reopenRestoredDatadir(target);
   const done = await readRestoreMarker(target, dependencies.progress);
   if (done?.path === path)
-    return { path, gtids: done.gtids, accounts: done.accounts ?? [], application: done.application };
+    return {
+      path,
+      gtids: done.gtids,
+      accounts: done.accounts ?? [],
+      locks: done.locks,
+      application: done.application,
+    };
   if (!beside) await assertVolumeEmpty(data);
   const partial = getPartialDatadir(target);
   const scratch = `${partial}.scratch`;
@@ -84,16 +91,18 @@ export async function cloneCluster(
     if (config.source.serves === "primary")
       await markCorruptTablespaces({ mysqld, datadir: partial, options: donor.dataOptions });
     await assertCommitted(config, gtids, dependencies.signal);
-    const application = chooseApplication(grants, config.sourceApplication);
+    const restored = {
+      ...decideAccountLocks(config, { accounts, isLatest: true }),
+      application: chooseApplication(grants, config.sourceApplication),
+    };
     await commitRestoredDatadir(target, {
       path,
       clusterId,
       gtids,
-      accounts,
-      application,
+      ...restored,
       warnings: dependencies.progress.warnings,
     });
-    return { path, gtids, accounts, application };
+    return { path, gtids, ...restored };
   } finally {
     await clear();
   }

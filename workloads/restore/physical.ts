@@ -32,6 +32,7 @@ import {
   reopenRestoredDatadir,
   getPartialDatadir,
 } from "../dataDirectory/restoreMarker";
+import { decideAccountLocks } from "../dataDirectory/restoredAccounts";
 import { chooseApplication } from "../dataDirectory/restoredApplication";
 import { inspectDataDirectory } from "../dataDirectory/inspectData";
 import { createByteRateLimiter } from "../job/rateLimiter";
@@ -45,7 +46,7 @@ import { restoreSnapshotData } from "../dataDirectory/snapshotVolume";
 import { getBackupDataOptions } from "../repository/catalog/options";
 import type { DataOptions } from "../../api/mysql/dataOptions";
 import { findOptionDifferences, reviewRestoredData } from "../dataDirectory/reviewData";
-import { reportFindings } from "../job/differences";
+import { reportFindings, type DataFinding } from "../job/differences";
 import { splitIntoOptionRuns } from "./replay/optionRuns";
 
 export interface PhysicalRestoreResult extends StoredPhysicalBackup, RestoredAccounts {
@@ -77,7 +78,7 @@ export async function restorePhysicalBackup(
     return readEarlierResult(marker, dependencies);
   const plan = await planRestore(config, { dependencies, keys });
   if (marker?.path === plan.path && marker.asked === undefined && config.to === undefined)
-    return { ...plan, accounts: marker.accounts, application: marker.application };
+    return { ...plan, accounts: marker.accounts, locks: marker.locks, application: marker.application };
   const partial = getPartialDatadir(target);
   if (!isSnapshotVolume(config)) await removeLeftovers(partial, config);
   const mysqld = buildJobMysqldConfig(config, dependencies.signal, dependencies.progress);
@@ -114,11 +115,20 @@ export async function reviewRestorePlan(
 ): Promise<void> {
   await assertDataKeyMatches(plan.path, plan.manifest, config.encryption);
   const findings = [
-    ...findMissingCommits(config, parseGtidSet(plan.gtids), plan.binlogReplay?.archive.lastCheckpoint),
+    ...findUnarchivedCommits(plan, config),
     ...findOptionDifferences(plan.dataOptions, config),
   ];
   reportFindings(findings, config, progress);
 }
+
+const findUnarchivedCommits = (plan: RestorePlan, config: RestoreJobConfig): DataFinding[] =>
+  findMissingCommits(config, parseGtidSet(plan.gtids), plan.binlogReplay?.archive.lastCheckpoint);
+
+/** A transaction that is skipped, or is known to be missing, may have withdrawn an account. */
+const restoresLatestState = (plan: RestorePlan, config: RestoreJobConfig): boolean =>
+  config.to?.latest === true &&
+  config.skipGtids === undefined &&
+  findUnarchivedCommits(plan, config).every(({ kind }) => kind === undefined);
 
 export function assertRestoredGtids(gtids: GtidText, plan: RestorePlan): void {
   if (gtids !== plan.gtids)
@@ -173,7 +183,10 @@ async function restoreAndVerify(
     (server) => reviewRestoredData(server, config, plan.dataOptions, dependencies.progress),
   );
   assertRestoredGtids(gtids, plan);
-  return { accounts, application: chooseApplication(grants, config.sourceApplication) };
+  return {
+    ...decideAccountLocks(config, { accounts, isLatest: restoresLatestState(plan, config) }),
+    application: chooseApplication(grants, config.sourceApplication),
+  };
 }
 
 async function restoreBaseData(partial: string, plan: RestorePlan, work: RestoreAttempt): Promise<void> {
@@ -213,7 +226,7 @@ async function readEarlierResult(
   marker: RestoredDataMarker,
   { store }: BackupJobDependencies,
 ): Promise<PhysicalRestoreResult> {
-  const { path, gtids, restoredTo, accounts, application } = marker;
+  const { path, gtids, restoredTo, accounts, locks, application } = marker;
   const manifest = await readBackupManifest(store, path);
   if (manifest === undefined)
     throw new Error(`the data was restored, but backup ${path} has since been deleted`);
@@ -223,6 +236,7 @@ async function readEarlierResult(
     manifest,
     gtids,
     accounts,
+    locks,
     application,
     dataOptions,
     ...(restoredTo !== undefined && { restoredTo }),

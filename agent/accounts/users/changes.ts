@@ -1,5 +1,5 @@
 /** Plans the statements that bring an account to its desired state, each with a description. */
-import { CLOSED_ATTRIBUTE } from "../../../api/mysql/initialData";
+import { CLOSED_ATTRIBUTE, COPIED_ATTRIBUTE } from "../../../api/mysql/initialData";
 import { UNUSABLE_PASSWORD_HASH } from "../../../api/mysql/passwordHash";
 import { quoteAccount, quoteString } from "../../../api/mysql/quote";
 import { SESSION_LIMITS_ATTRIBUTE } from "../../../api/wire/sessionLimits";
@@ -74,22 +74,28 @@ export function planAccountUpdate(
 ): readonly DeclaredStateChange[] {
   const account = quoteAccount(desired.user, desired.host);
   const loginChanges = [
-    ...(hasSameOptions(desired, actual) && actual.owner === owner
+    ...(hasSameOptions(desired, actual) && actual.owner === owner && !actual.isCopied
       ? []
       : [planOptions(desired, actual, owner)]),
     ...planCompromise(desired.compromisedAt, actual),
   ];
-  // A closed account has no sessions, so a withdrawal would only end the first ones after it has been reopened.
-  const hasNoSessions = actual.isClosed && actual.locked;
-  return [
-    ...planPasswordChanges(account, desired.hashes, actual.hashes),
-    ...loginChanges.map((change) => (hasNoSessions ? { ...change, withdraws: undefined } : change)),
+  // A closed or copied account has no sessions, so a withdrawal would only end the first ones after it is opened.
+  const hasNoSessions = (actual.isClosed && actual.locked) || actual.isCopied;
+  const optionChanges = loginChanges.map((change) =>
+    hasNoSessions ? { ...change, withdraws: undefined } : change,
+  );
+  const accessChanges = [
     ...planSealedLogin(account, desired, actual),
     ...(desired.sessionLimits === actual.sessionLimits ? [] : [planSessionLimits(account, desired)]),
     ...(desired.binlogAccess === actual.binlogAccess
       ? []
       : [planBinlogAccessRecord(account, desired.binlogAccess)]),
     ...planPrivilegeChanges(desired, actual),
+  ];
+  return [
+    ...planPasswordChanges(account, desired.hashes, actual.hashes),
+    // A copied account is unlocked only once it has lost the privileges that are no longer declared.
+    ...(actual.isCopied ? [...accessChanges, ...optionChanges] : [...optionChanges, ...accessChanges]),
   ];
 }
 
@@ -112,6 +118,7 @@ function planOptions(
     [ACCOUNT_OWNER_ATTRIBUTE]: owner,
     [SEALED_LOGIN_ATTRIBUTE]: isClosed ? null : desired.sealedLogin,
     [CLOSED_ATTRIBUTE]: isClosed || null,
+    [COPIED_ATTRIBUTE]: actual.isCopied && null,
   };
   const isWithdrawn = (desired.locked && !actual.locked) || isStricterTls(desired.tls, actual.tls);
   return {

@@ -9,7 +9,7 @@ import { planAccountUpdate, planAccountCreation, planCompromise, planPasswordCha
 import { type MysqlAccountState, type ExistingMysqlAccount } from "./mysqlAccounts";
 import { normaliseAccountHosts, buildDesiredAccounts, type DesiredAccountContext } from "./desiredAccounts";
 import { describeNamesake, describeShadowedHosts, listSubstituteHosts } from "./overlappingHosts";
-import { isOwnedBy } from "./ownership";
+import { isOwnedBy, isSameNamespace, takesOverCopy } from "./ownership";
 import {
   applyBinlogAccess,
   buildStreamingAccount,
@@ -56,16 +56,14 @@ export function planUserChanges(user: DesiredUser, context: UserPlanContext): De
 const isOwnAccount = (
   account: ExistingMysqlAccount,
   user: DesiredUser,
-  { handover }: UserPlanContext,
+  { handover, owners }: UserPlanContext,
 ): boolean =>
   isOwnedBy(account.owner, user, handover) ||
+  takesOverCopy(account, user, owners) ||
   (account.isClosed === true &&
     user.hashes.length > 0 &&
     isSameNamespace(account.owner, user.owner) &&
     normaliseAccountHosts(user).some((host) => hostsMayOverlap(host, account.host)));
-
-const isSameNamespace = (owner: string | undefined, other: string): boolean =>
-  owner?.split("/")[0] === other.split("/")[0];
 
 function planPresentUser(
   user: DesiredUser,

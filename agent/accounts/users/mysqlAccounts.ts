@@ -3,7 +3,7 @@
  * account.
  */
 import { quoteAccount, quoteIdentifier, quoteStringList } from "../../../api/mysql/quote";
-import { CLOSED_ATTRIBUTE } from "../../../api/mysql/initialData";
+import { CLOSED_ATTRIBUTE, COPIED_ATTRIBUTE } from "../../../api/mysql/initialData";
 import { SESSION_LIMITS_ATTRIBUTE } from "../../../api/wire/sessionLimits";
 import { BINLOG_ACCESS, type AccountLimits, type BinlogAccess } from "../../../api/wire/users";
 import type { ResolvedPrivileges } from "../../../api/plan/privileges";
@@ -47,6 +47,8 @@ export interface AccountName {
 export interface ExistingMysqlAccount extends MysqlAccountState {
   /** The MySQLUser that created or adopted the account, if any. */
   readonly owner?: string;
+  /** The account came with restored or cloned data, and has been locked since. */
+  readonly isCopied?: true;
   readonly routines: readonly RoutineGrant[];
   /** The hashes of the passwords that were withdrawn as compromised. */
   readonly compromisedHashes: readonly string[];
@@ -174,12 +176,19 @@ function parseUserRow(
     isClosed: metadata?.[CLOSED_ATTRIBUTE] === true,
     binlogAccess: BINLOG_ACCESS.options.find((one) => one === metadata?.[BINLOG_ACCESS_ATTRIBUTE]),
     compromisedHashes: parseCompromisedHashes(row["User_attributes"]),
+    ...parseCopied(row, metadata),
     ...(typeof compromisedAt === "string" && { compromisedAt }),
     ...(sessionLimits !== undefined && { sessionLimits: String(sessionLimits) }),
     ...(typeof owner === "string" && { owner }),
     ...(typeof sealedLogin === "string" && { sealedLogin }),
   };
 }
+
+const parseCopied = (
+  row: SqlRow,
+  metadata: Readonly<Record<string, unknown>> = {},
+): Pick<ExistingMysqlAccount, "isCopied"> =>
+  row["account_locked"] === "Y" && metadata[COPIED_ATTRIBUTE] === true ? { isCopied: true } : {};
 
 export const parseCompromisedHashes = (attributes: unknown): string[] =>
   [parseUserAttributes(attributes).metadata?.[COMPROMISED_HASHES_ATTRIBUTE] ?? []].flat().map(String);

@@ -1,5 +1,6 @@
 /** Decides whether an account or database in MySQL belongs to a declared resource. */
-import type { AccountHandover, DesiredDatabase } from "../../../api/wire/users";
+import type { AccountHandover, DesiredDatabase, DesiredUser } from "../../../api/wire/users";
+import type { ExistingMysqlAccount } from "./mysqlAccounts";
 
 /**
  * A resource also owns what its namesake created before the data moved to another namespace (ADR 0054), and
@@ -20,3 +21,22 @@ export function isOwnedBy(
     name === formerName && handover.to.includes(namespace) && !handover.notFrom.includes(formerNamespace)
   );
 }
+
+export const isSameNamespace = (owner: string | undefined, other: string): boolean =>
+  owner?.split("/")[0] === other.split("/")[0];
+
+/**
+ * A locked copy goes to the MySQLUser with its user name, whatever that resource is called, unless its former owner
+ * is declared too. The copies for other hosts go with it, because MySQL would prefer them for some clients and share
+ * their database privileges. A tenant takes over only what its own namespace had.
+ */
+export const takesOverCopy = (
+  { isCopied, owner }: Pick<ExistingMysqlAccount, "isCopied" | "owner">,
+  user: Pick<DesiredUser, "owner" | "present" | "hashes" | "isTenant">,
+  declaredOwners: ReadonlySet<string>,
+): boolean =>
+  isCopied === true &&
+  user.present &&
+  user.hashes.length > 0 &&
+  (owner === undefined || !declaredOwners.has(owner)) &&
+  (!user.isTenant || isSameNamespace(owner, user.owner));

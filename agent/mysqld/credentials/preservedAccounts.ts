@@ -8,17 +8,20 @@ import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from "node:cr
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { escape } from "mysql2";
-import { quoteIdentifier, quoteString, quoteStringList } from "../../../api/mysql/quote";
+import { quoteIdentifier, quoteStringList } from "../../../api/mysql/quote";
 import { pathExists } from "../../../utils/pathExists";
 import { fsyncPath } from "../../../utils/fsyncPath";
-import { CLOSED_ATTRIBUTE, CREATE_DATABASE_OWNER_TABLE_SQL } from "../../../api/mysql/initialData";
+import {
+  CLOSED_ATTRIBUTE,
+  COPIED_ATTRIBUTE,
+  CREATE_DATABASE_OWNER_TABLE_SQL,
+} from "../../../api/mysql/initialData";
 import { connectAsAgent, listPasswords } from "./passwordHistory";
 import type { AccountSecrets } from "../options";
 import { readSecretsWithHistory } from "./secrets";
 import type { SqlRow } from "../connections/session";
-import { listAgentAccounts } from "../sql";
 import { ignoreMissingTable } from "../withdrawal/table";
-import { UNUSABLE_PASSWORD_HASH } from "../../../api/mysql/passwordHash";
+import { buildVoidPasswordClause, isAccountIn, listBuiltInAccounts } from "./lockAccounts";
 
 /** The cluster is closed to clients while these queries run. */
 const QUERY_TIMEOUT_MS = 10_000;
@@ -152,42 +155,8 @@ async function readAccounts({ query, secrets }: AccountPreservationContext): Pro
   };
 }
 
-const MYSQL_ACCOUNTS = ["mysql.infoschema@localhost", "mysql.session@localhost", "mysql.sys@localhost"];
-
-const isAccountIn = ([user, host]: readonly string[], accounts: readonly string[]): string =>
-  accounts.length === 0 ? "FALSE" : `CONCAT(${user}, '@', ${host}) IN (${quoteStringList(accounts)})`;
-
-/** MySQL's and the agents' accounts, which every data directory has. */
-const listBuiltInAccounts = (secrets: AccountSecrets): string[] => [
-  ...MYSQL_ACCOUNTS,
-  ...listAgentAccounts(secrets).accounts.map(({ username, host }) => `${username}@${host}`),
-];
-
 const buildUserAccountFilter = (table: Table, secrets: AccountSecrets): string =>
   `NOT ${isAccountIn(GRANT_TABLES[table], listBuiltInAccounts(secrets))}`;
-
-/** No password matches the new hash. The secondary password, other factors and the copy for replica clusters go too. */
-function buildVoidPasswordClause(metadata: object = {}): string {
-  const attributes = {
-    additional_password: null,
-    multi_factor_authentication: null,
-    metadata: { porpoise_login: null, ...metadata },
-  };
-  return `plugin = 'caching_sha2_password', authentication_string = ${quoteString(UNUSABLE_PASSWORD_HASH)}, User_attributes = JSON_MERGE_PATCH(COALESCE(User_attributes, '{}'), ${quoteString(JSON.stringify(attributes))})`;
-}
-
-/**
- * Locks every account. Those that Porpoise unlocks again lose their passwords, which then come from their Secrets.
- * The others keep theirs, for an administrator to review.
- */
-export function buildLockOutdatedAccountsSql(secrets: AccountSecrets): string[] {
-  const filter = buildUserAccountFilter("user", secrets);
-  return [
-    `UPDATE mysql.user SET account_locked = 'Y' WHERE ${filter}`,
-    `UPDATE mysql.user SET ${buildVoidPasswordClause()} WHERE ${filter} AND User_attributes->'$.metadata.porpoise' IS NOT NULL`,
-    "FLUSH PRIVILEGES",
-  ];
-}
 
 /** MySQL matches these rows by user name and client host, so they also apply to an account's namesakes. */
 const SHARED_GRANT_TABLES: readonly Table[] = ["db", "tables_priv", "columns_priv", "procs_priv"];
@@ -231,7 +200,7 @@ function buildCloseDefinersSql(closed: readonly string[]): string[] {
   const isClosedOrGone = (user: string, host: string): string =>
     `${isAccountIn([user, host], closed)} OR (${user}, ${host}) NOT IN (SELECT User, Host FROM mysql.user)`;
   return [
-    `UPDATE mysql.user SET account_locked = 'Y', ${buildVoidPasswordClause({ [CLOSED_ATTRIBUTE]: true })} WHERE ${isAccountIn(GRANT_TABLES.user, closed)}`,
+    `UPDATE mysql.user SET account_locked = 'Y', ${buildVoidPasswordClause({ [CLOSED_ATTRIBUTE]: true, [COPIED_ATTRIBUTE]: null })} WHERE ${isAccountIn(GRANT_TABLES.user, closed)}`,
     `DELETE FROM mysql.role_edges WHERE ${isClosedOrGone("FROM_USER", "FROM_HOST")}`,
     `DELETE FROM mysql.default_roles WHERE ${isClosedOrGone("DEFAULT_ROLE_USER", "DEFAULT_ROLE_HOST")}`,
     `DELETE FROM mysql.proxies_priv WHERE ${isAccountIn(["Proxied_user", "Proxied_host"], closed)}`,

@@ -1,11 +1,12 @@
 /**
  * Resets the managed accounts after a restore. A backup contains the passwords of the source cluster's
- * Secrets, which must not give access to the new cluster. Accounts that users created are left unchanged.
+ * Secrets, which must not give access to the new cluster. lockAccounts.ts deals with the other accounts.
  */
 import { quoteAccount, quoteIdentifier } from "../../../api/mysql/quote";
 import { LINK_USERNAME } from "../../../api/kinds/reservedNames";
 import { IS_REMOTE_ROOT_SQL } from "../../../api/mysql/initialData";
 import { formatAccountList } from "./accountPolicies";
+import { CLEAR_COPIED_CLAUSE } from "./lockAccounts";
 import type { AccountSecrets } from "../options";
 import { findReservedNamesInSecrets, omitSecretsWithReservedNames } from "./secretNames";
 import type { SqlRow } from "../connections/session";
@@ -48,7 +49,8 @@ export function buildResetAfterPreservationSql(secrets: AccountSecrets): string[
 export function buildUnlockRootAndAppSql(secrets: AccountSecrets, rootHosts: readonly string[]): string[] {
   const own = omitSecretsWithReservedNames(secrets, findReservedNamesInSecrets(secrets));
   return listRootAndAppAccounts(own, rootHosts).accounts.map(
-    ({ username, host }) => `ALTER USER ${quoteAccount(username, host)} ACCOUNT UNLOCK`,
+    ({ username, host }) =>
+      `ALTER USER ${quoteAccount(username, host)} ACCOUNT UNLOCK ${CLEAR_COPIED_CLAUSE}`,
   );
 }
 

@@ -1,4 +1,8 @@
 /** The startup step that gives restored data the accounts and passwords of this cluster. */
+import { readFile } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import type { AccountLockScope, RestoredDataMarker } from "../../../api/wire/backups";
+import { POD_PATHS } from "../../../api/wire/paths";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import { compareAccountDigests, buildAccountDigestsQuery } from "./accountDigests";
 import { isMysqlTablespaceUnencrypted } from "../storage/encryptData";
@@ -45,21 +49,26 @@ async function replaceAccounts(server: MysqldServer): Promise<void> {
     return log("applied the current accounts to the restored data");
   }
   const former = await server.session("control").query(SOURCE_CLUSTER_ACCOUNTS_QUERY);
-  const areLocked = await mustLockAccounts(server);
+  const locked = await readAccountLockScope(server);
   await runUnloggedOnFencedServer(server, [
     ...buildResetRestoredAccountsSql(secrets, rootHosts, former),
-    ...(areLocked ? buildUnlockRootAndAppSql(secrets, rootHosts) : []),
+    ...(locked ? buildUnlockRootAndAppSql(secrets, rootHosts) : []),
   ]);
-  log("applied this cluster's accounts to the restored data", { former });
-  if (areLocked)
-    log(
-      "the current accounts were not available for the data swap, so accounts that were created in SQL are locked; review and unlock them",
-    );
+  log("applied this cluster's accounts to the restored data", { former, locked });
 }
 
-/** Whether mysqld must start with all accounts locked, because an in-place restore has yet to replace them. */
-export const mustLockAccounts = async ({ options: { hostState, paths } }: MysqldServer): Promise<boolean> =>
-  hostState.bootRecord.hasRestoredPasswords === true && (await areAccountsOutdated(paths));
+/**
+ * Returns the accounts that must be locked when mysqld starts: those that an in-place restore has yet to replace, or
+ * those that a new cluster has copied. @throws Error if the restore's marker cannot be read
+ */
+export async function readAccountLockScope({
+  options: { hostState, paths },
+}: MysqldServer): Promise<AccountLockScope | undefined> {
+  if (hostState.bootRecord.hasRestoredPasswords === true && (await areAccountsOutdated(paths))) return "all";
+  if (!hostState.isRestored) return undefined;
+  const marker = await readFile(join(dirname(paths.datadir), basename(POD_PATHS.restored)), "utf8");
+  return (JSON.parse(marker) as RestoredDataMarker).locks;
+}
 
 /**
  * Runs after an in-place restore. Skipping it would bring back dropped accounts and replaced passwords.

@@ -10,9 +10,9 @@ import { OUT_OF_MEMORY_EXIT, summariseStartFailure } from "../../../api/wire/sta
 import { SYSTEM_TIME_ZONE_FLAG, DISABLE_NATIVE_AIO_FLAG } from "../config/config";
 import { buildPolicyExemptionSql } from "../credentials/accountPolicies";
 import { SET_SESSION_OPTIONS_SQL } from "../connections/connect";
-import { buildLockOutdatedAccountsSql } from "../credentials/preservedAccounts";
+import { buildLockCopiedAccountsSql } from "../credentials/lockAccounts";
 import { buildResetAgentPasswordsSql } from "../credentials/restoredAccounts";
-import { mustLockAccounts } from "../credentials/takeOverAccounts";
+import { readAccountLockScope } from "../credentials/takeOverAccounts";
 import { readLastGoodConfig } from "../config/lastGoodOptions";
 import { buildRedoChecksumArgs } from "../config/redoChecksums";
 import type { MysqldServer } from "../server";
@@ -63,7 +63,7 @@ export async function startMysqldAndLogIn(server: MysqldServer): Promise<void> {
       if (!isLoginRejected(error) && !isMissingGrantTables(error)) throw error;
       return restartWithRepairedAccounts(server, getErrorMessage(error), extraArgs);
     };
-  const started = (await mustLockAccounts(server))
+  const started = (await readAccountLockScope(server))
     ? startWithRepairedAccounts(server, [])
     : startWithAioFallback(server);
   await started.catch(repairWith()).catch(repairWith(FORCE_UPGRADE_FLAG));
@@ -118,6 +118,7 @@ async function startWithRepairedAccounts(server: MysqldServer, extraArgs: readon
   const { system } = secrets;
   const own = listAgentAccounts(secrets);
   const file = join(server.options.paths.runDirectory, "passwords.sql");
+  const lockScope = await readAccountLockScope(server);
   const statements = [
     "SET sql_log_bin=0",
     ...buildRecreateAgentAccountsSql(secrets),
@@ -128,11 +129,11 @@ async function startWithRepairedAccounts(server: MysqldServer, extraArgs: readon
       own,
       own.accounts.map(({ username: user, host }) => ({ user, host })),
     ),
-    ...((await mustLockAccounts(server))
+    ...(lockScope
       ? [
           SET_SESSION_OPTIONS_SQL,
           ...buildResetAgentPasswordsSql(secrets),
-          ...buildLockOutdatedAccountsSql(secrets),
+          ...buildLockCopiedAccountsSql(secrets, lockScope),
         ]
       : []),
   ];

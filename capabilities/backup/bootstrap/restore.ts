@@ -38,6 +38,7 @@ import { decodeSecretValue, readSecret } from "../../core/cluster/secrets/secret
 import type { Reconciler } from "../../core/reconciler/reconciler";
 import type { ReconcileContext } from "../../core/reconciler/context";
 import type { ObservedClusterState } from "../../core/reconciler/observed";
+import type { ClusterStatus, ClusterStatusContext } from "../../core/reconciler/statusFacts";
 import { readSourceApplication } from "./applicationNames";
 import { resolveCloneBootstrap, findClusterToClone, deleteCloneCredentials } from "./clone";
 import {
@@ -63,9 +64,19 @@ export const bootstrapRestoreReconciler: Reconciler = {
   conditions: buildBootstrapConditions,
   status: (facts) => ({
     restored: facts.observed.restored ?? facts.cluster.status?.restored,
+    lockedAccounts: buildLockedAccountsStatus(facts),
     bootstrapError: getBootstrapError(facts),
   }),
 };
+
+/** Keeps the last report while there is no writable primary. */
+export function buildLockedAccountsStatus({
+  cluster,
+  members,
+}: ClusterStatusContext): ClusterStatus["lockedAccounts"] {
+  const accounts = members.writer?.lockedAccounts ?? cluster.status?.lockedAccounts;
+  return accounts?.length === 0 ? undefined : accounts;
+}
 
 export async function reconcileBootstrapRestore(
   context: ReconcileContext,
@@ -117,6 +128,7 @@ async function planSnapshotJob(context: ReconcileContext, name: string): Promise
     ...selectEventHold(cluster),
     data: POD_PATHS.data,
     options: selectDataOptions(observed.options ?? {}),
+    ...(cluster.spec.replicaOf && { follows: true }),
   };
   const declaredAccounts = await listManagedAccounts(context);
   return {

@@ -11,6 +11,7 @@ import {
   buildSampleCluster,
   SAMPLE_CONTROLLER_SETTINGS,
 } from "../../../test/kit/controller/fakes";
+import { buildLockedAccountsStatus } from "../../backup/bootstrap/restore";
 import { buildHeldEventsStatus } from "../../backup/restores/heldEvents";
 import { buildRemoteReplicaClustersStatus } from "../../failover/sites/remoteReplicas";
 import { withAccessApprovals } from "../loop/approvals";
@@ -224,9 +225,10 @@ test("populates exactly the status fields that the CRD describes", async () => {
   };
   const leader = {
     heldEvents: [{ hold: "a", count: 1, examples: ["app.purge"] }],
+    lockedAccounts: [{ user: "api", host: "%", formerOwner: "retail/api" }],
     replicaClusters: [{ clusterIds: ["d"], name: "dc2/shop", series: "8.4", applied: "" }],
   };
-  const facts = { cluster, members: { leader }, now: new Date() } as never;
+  const facts = { cluster, members: { leader, writer: leader }, now: new Date() } as never;
   const filled = listPopulatedPaths({
     ...withAccessApprovals(cluster, status),
     ...buildRemoteReplicaClustersStatus(facts),
@@ -234,6 +236,7 @@ test("populates exactly the status fields that the CRD describes", async () => {
     unavailableSince,
     needsRecovery,
     heldEvents: buildHeldEventsStatus(facts),
+    lockedAccounts: buildLockedAccountsStatus(facts),
     remedies: (await withReplica({ lagMs: 3_600_000 }))?.remedies,
     nextStep: (await withReplica({ applierError: "error 1062" }))?.nextStep,
   });

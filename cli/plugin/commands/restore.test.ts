@@ -1,6 +1,7 @@
 /** Checks that `restore` replaces data only after confirmation. */
 import { beforeEach, describe, expect, test } from "vitest";
 import type { MySQLBackup } from "../../../api/kinds/mysqlbackup";
+import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import type { MySQLRestore, MySQLRestoreStatus } from "../../../api/kinds/mysqlrestore";
 import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 import { CliTestHarness } from "../../../test/kit/plugin/cliHarness";
@@ -110,6 +111,16 @@ test("restore --into creates a new cluster without asking for confirmation", asy
   expect(cli.api.find("MySQLCluster retail/again")).toMatchObject({
     spec: { bootstrap: { restore: { backup: "nightly" } } },
   });
+});
+
+test("restore --into ends with the steps that open the copied accounts", async () => {
+  cli.onSleep = () => {
+    const created = cli.api.find<MySQLCluster>("MySQLCluster retail/again");
+    if (created) cli.api.put({ ...created, status: { phase: "Ready" } });
+  };
+  const { out } = await cli.runCommand("restore", "shop", "--into=again");
+  expect(out).toContain("stay locked until you apply their MySQLUsers with spec.cluster: again.");
+  expect(out).toContain("ALTER USER ... ACCOUNT UNLOCK");
 });
 
 test("restore --into keeps the options that the source takes from a ConfigMap", async () => {

@@ -24,6 +24,7 @@ import {
 } from "../restore/objects";
 import { locateBackup, referToBackup, resolveSourceCluster } from "../restore/otherCluster";
 import { parseAcceptedDifferences } from "../restore/differences";
+import { listCopiedAccountSteps } from "../../../api/plan/copiedAccounts";
 import { buildReleaseOfAllEvents } from "../restore/heldEvents";
 import { parseRestoreSelection, parseSkippedGtids, precedesSkippedGtids } from "../restore/selection";
 import { parseRecoveryTarget, getLocalTimeZone } from "../restore/target";
@@ -277,7 +278,11 @@ async function restoreIntoNewCluster(call: RestoreCall, object: MySQLCluster): P
     getProgress: getClusterCreationProgress,
     cancelCommand: formatKubectlDelete(object.kind, object.metadata),
     listWarnings: ({ status }) => status?.restored?.warnings,
-    listNextSteps: () => [`To check the data, run: kubectl porpoise sql ${name} -n ${namespace}`],
+    listNextSteps: () => [
+      `To check the data, run: kubectl porpoise sql ${name} -n ${namespace}`,
+      ...listCopiedAccountSteps(object).map((step) => `${step}.`),
+      `To list the locked accounts, run: kubectl porpoise status ${name} -n ${namespace}`,
+    ],
   });
 }
 

@@ -23,6 +23,7 @@ import {
   getVisibleItems,
   getClusterPhaseTone,
 } from "./accessors";
+import { describeTakeOverStep, UNLOCK_STEP } from "../../../api/plan/copiedAccounts";
 import { formatMemberTable } from "./members";
 import { isUnknownConditionType, listClusterProblems, listClusterProgress } from "./problems";
 
@@ -34,6 +35,7 @@ const KNOWN_FIELDS: Readonly<Record<keyof MySQLClusterStatus, true>> = {
   remedies: true,
   keyRotation: true,
   heldEvents: true,
+  lockedAccounts: true,
   needsRecovery: true,
   observedGeneration: true,
   conditions: true,
@@ -84,6 +86,7 @@ export function formatClusterStatus(facts: ClusterWithRelatedResources, colouris
     "",
     ...formatMemberTable(cluster, facts.nowMs, colourise),
     ...formatSection("Problems", formatProblems(facts, colourise)),
+    ...formatSection("Locked accounts", formatLockedAccounts(cluster)),
     ...formatSection("Pending changes", cluster.status?.pending ?? []),
     ...formatSection("In progress", [...listClusterProgress(cluster), ...formatRunningActions(facts)]),
     ...formatSection("Additional status from a newer controller", formatUnknownStatus(cluster)),
@@ -150,6 +153,17 @@ function buildDirectBinlogRow({ binlogAccounts }: MySQLClusterStatus): readonly 
     ({ user, host, reason }) => `${user}@${host} (${reason})`,
   );
   return accounts.length === 0 ? [] : [["Direct binlog access", accounts.join(", ")]];
+}
+
+function formatLockedAccounts({ metadata, status }: MySQLCluster): string[] {
+  const accounts = status?.lockedAccounts ?? [];
+  const describe = (isDeclared: boolean, step: string): string[] => {
+    const names = accounts
+      .filter(({ formerOwner }) => (formerOwner !== undefined) === isDeclared)
+      .map(({ user, host }) => `${user}@${host}`);
+    return names.length === 0 ? [] : [`${names.join(", ")}. ${step}.`];
+  };
+  return [...describe(true, describeTakeOverStep(metadata.name)), ...describe(false, UNLOCK_STEP)];
 }
 
 function buildBinlogServiceRow({ binlogService }: MySQLClusterStatus): readonly Row[] {

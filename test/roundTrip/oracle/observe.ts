@@ -158,7 +158,8 @@ class Observer {
       "default roles": `SELECT default_role_user FROM mysql.default_roles WHERE user = '${name}'`,
       password: `SELECT plugin, HEX(authentication_string) ${fromUser}`,
       "secondary password": `SELECT HEX(user_attributes->>'$.additional_password') ${fromUser}`,
-      "lock state": `SELECT account_locked ${fromUser}`,
+      // A new cluster locks copied accounts until they are reviewed, and marks those that were not locked before.
+      "lock state": `SELECT IF(user_attributes->'$.metadata.porpoise_copied' IS NULL, account_locked, 'N') ${fromUser}`,
       options: `SELECT ssl_type, max_user_connections, password_expired, password_lifetime, user_attributes->'$.Password_locking' ${fromUser}`,
     };
     for (const [part, sql] of Object.entries(queries))

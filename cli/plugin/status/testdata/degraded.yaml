@@ -7,6 +7,9 @@ cluster:
   status:
     phase: Degraded
     observedGeneration: 7
+    lockedAccounts:
+      - { user: api, host: "%", formerOwner: east/api }
+      - { user: report, host: 10.% }
     ready: 2/3
     primary: shop-1
     version: 9.7.4

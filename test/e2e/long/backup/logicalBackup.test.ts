@@ -74,14 +74,12 @@ clusterTest(
     expect(status?.path).toMatch(/\/dump\//);
     await applyCluster(COPY, { ...own, bootstrap: { restore: { backup: DUMP } } });
     await waitForClusterMembers(COPY, { members: ["orders-copy-0", "orders-copy-1"] }, RESTORE_TIMEOUT_MS);
-    // The source's application account was restored with its password and privileges.
-    const [former, { ca }] = [
-      await readApplicationCredentials(ORDERS),
-      await readApplicationCredentials(COPY),
-    ];
+    // The application account keeps its name and privileges, and has the password of the copy's Secret.
+    const credentials = await readApplicationCredentials(COPY);
+    expect(credentials.password).not.toBe((await readApplicationCredentials(ORDERS)).password);
     const { name } = await readPrimaryStatus(COPY);
     const pod = (await readInstancePods(COPY)).find(({ instance }) => instance === name);
-    const web = await connectWithCredentials({ ...former, ca }, pod?.ip ?? "", 5_000);
+    const web = await connectWithCredentials(credentials, pod?.ip ?? "", 5_000);
     const [rows] = await web.query("SELECT article FROM articles ORDER BY 1");
     web.destroy();
     expect(rows).toEqual([{ article: "größe" }, { article: "two" }]);

@@ -17,6 +17,7 @@ import {
   prepareRestoreJobConfig,
   startBackupJobProcess,
 } from "../../../kit/backup/backupJob";
+import { unlockSqlAccounts } from "../../../kit/backup/copiedAccounts";
 import {
   LoopbackCluster,
   connectAsApplication,
@@ -293,7 +294,7 @@ test("a dump fails promptly, names the source and leaves no files when the sourc
   ]);
 });
 
-/** Asserts that user-created accounts keep their passwords and privileges. */
+/** Asserts that user-created accounts have their passwords and privileges once they are unlocked. */
 async function assertAccounts(restored: LoopbackInstance): Promise<void> {
   for (const account of ["joe@'%'", "legacy@'10.%'", "reader@'%'", "app@'%'"]) {
     const grants = `SHOW GRANTS FOR ${account}`;
@@ -304,6 +305,7 @@ async function assertAccounts(restored: LoopbackInstance): Promise<void> {
       "Grants for ann@%": `GRANT ${privilege} TO \`ann\`@\`%\``,
     })),
   );
+  await unlockSqlAccounts(restored);
   const joe = { host: restored.host, port: LOOPBACK_PORTS.mysql, user: "joe", password: "Joe's-1" };
   const connection = await createConnection({ ...joe, ssl: { rejectUnauthorized: false } });
   const [rows] = await connection.query("SELECT shop.twice(COUNT(*)) twice FROM shop.`group`");

@@ -10,6 +10,7 @@ import {
   buildBackupPath,
   type BackupJobConfig,
   type DatabaseRestoreConfig,
+  type RestoredAccounts,
 } from "../../../../api/wire/backups";
 import { buildStagingDatabaseName } from "../../../../api/wire/stagingDatabases";
 import { adoptSnapshotVolume } from "../../../../workloads/restore/adopt";
@@ -136,7 +137,7 @@ async function failEveryStep(attempt: Attempt<unknown>, afterFailure: () => unkn
 async function expectRestored(
   volume: { readonly data: string; readonly beside?: boolean },
   steps: readonly string[],
-  attempt: Attempt<{ readonly accounts?: readonly string[] }>,
+  attempt: Attempt<RestoredAccounts>,
   replaceVolume?: () => void,
 ): Promise<void> {
   const target = resolveRestoreDestination(volume);
@@ -151,7 +152,9 @@ async function expectRestored(
   expect(readdirSync(target.datadir)).not.toContain("leftover");
   // The last step renames the marker file.
   renameSync(target.markerPath, `${target.markerPath}.tmp`);
-  expect((await attempt({}, realDependencies)).accounts).toContain("joe@%");
+  expect(await attempt({}, realDependencies)).toMatchObject(
+    volume.beside ? { accounts: ["joe@%"] } : { locks: "all" },
+  );
   expect(existsSync(target.markerPath)).toBe(true);
   const server = await JobMysqld.start(
     buildJobMysqldConfig(base, realDependencies.signal),
