@@ -33,6 +33,7 @@ import {
   type UserSpec,
 } from "./model/steps";
 import { applyEvent, applyStep, judgeUser } from "./model/transitions";
+import type { RestoredCopy } from "./restoredCopy";
 import type { SharedCluster } from "./sharedCluster";
 
 export interface HistoryOptions {
@@ -137,6 +138,13 @@ export class History {
       const password = findByName(this.checkers, user.name).passwords.get(user.passwords[0] ?? 0);
       return password === undefined ? [] : [{ user, password }];
     });
+  }
+
+  /** Leaves the history's own cluster and state unchanged. */
+  async checkCopy(copy: RestoredCopy): Promise<void> {
+    this.lines.push("cluster: copy");
+    const declared = this.checkers.map(({ name, passwords }) => [name, [...passwords.values()]] as const);
+    await copy.check(this.state, new Map([...declared, [getSqlUserName(this.state), [SQL_PASSWORD]]]));
   }
 
   private advance(next: State): void {

@@ -7,6 +7,7 @@ import { readPrivilegeLevels } from "./client";
 import { Dice } from "./dice";
 import { History, type HistoryOptions } from "./history";
 import type { ClusterEvent } from "./model/steps";
+import { RestoredCopy } from "./restoredCopy";
 import { SharedCluster } from "./sharedCluster";
 
 /** Seeds 1 to 25 form the first group, and so on. A history is therefore the same when it runs alone. */
@@ -31,6 +32,10 @@ function planEvents(group: number, without: readonly string[]): ClusterEvent[] {
   if (!without.includes("restore")) episodes.splice(dice.pick([0, 1, 2]), 0, ["backup"]);
   return episodes.filter((events) => !events.some((event) => without.includes(event))).flat();
 }
+
+/** The backup is restored into a new cluster as late as possible, so that most has been withdrawn since. */
+const isPrecededByCopy = (event: ClusterEvent, { without }: HistoryOptions): boolean =>
+  event === "restore" && !without.includes("copy");
 
 export interface GroupOptions extends HistoryOptions {
   /** The third octet of the members' addresses. */
@@ -84,6 +89,8 @@ export async function runGroup(seeds: readonly number[], options: GroupOptions):
           "a step in flight",
           async (history) => void (await history.takeGeneratedStep({ onlyUsers: true })),
         );
+      if (isPrecededByCopy(event, options))
+        await RestoredCopy.use(shared, (copy) => runAll("copy", (history) => history.checkCopy(copy)));
       await shared.perform(event);
       await runAll(event, (history) => history.checkAfter(event));
       await builtIn?.checkAfter(event);
