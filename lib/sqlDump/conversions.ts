@@ -6,7 +6,7 @@ import { StatementEditor } from "./editor";
 import { createsStoredProgram, type SqlStatement } from "./statements";
 
 export interface ConversionOptions {
-  /** Converts only what MySQL would reject. */
+  /** Converts only what MySQL would reject, or what would leave rows of an encrypted cluster in plain text. */
   readonly isMinimal?: boolean;
   /** Leaves a definer in place. By default, the account that loads the dump becomes every definer. */
   readonly keepsDefiner?: (account: string, isInBackticks: boolean) => boolean;
@@ -176,7 +176,7 @@ function convertOptions(
     const [name, last] = [editor.word(at), editor.findOptionValue(at)];
     const token = editor.tokens[last];
     const value = token ? unquoteSqlName(token).toUpperCase() : "";
-    const isEncryption = name === "ENCRYPTION" && /^[YN]$/.test(value) && isMinimal !== true;
+    const isEncryption = name === "ENCRYPTION" && (value === "N" || (value === "Y" && isMinimal !== true));
     if (name === "ENGINE" && OTHER_ENGINES.test(value)) editor.replace(at, last, "ENGINE=InnoDB");
     else if (isEncryption || OTHER_ENGINE_OPTIONS.test(`${name} ${value}`))
       editor.remove(

@@ -123,10 +123,15 @@ describe("sqlFrom", () => {
     "CREATE DEFINER=`joe`@`%` VIEW v AS SELECT 1;",
     "CREATE USER ann;CREATE DEFINER=`ann`@`%` VIEW v AS SELECT 1;",
     "SET sql_mode='NO_ENGINE_SUBSTITUTION';",
-    "CREATE TABLE t (a TEXT DEFAULT '') ENCRYPTION='N';",
+    "CREATE TABLE t (a TEXT DEFAULT '') ENCRYPTION='Y';",
     "USE `mysql`;CREATE USER ann;",
   ])("leaves %j in the file of a graphical editor, because earlier releases loaded it", async (sql) => {
     expect(await filter(sql, { isMinimal: true, accounts })).toBe(sql);
+  });
+
+  test("removes ENCRYPTION='N' from the file of a graphical editor", async () => {
+    const sql = "CREATE DATABASE d /*!80016 DEFAULT ENCRYPTION='N' */;CREATE TABLE t (a INT) ENCRYPTION='N';";
+    expect(await filter(sql, { isMinimal: true, accounts })).not.toContain("ENCRYPTION");
   });
 
   test("replaces a missing definer, and every definer that mysqldump wrote", async () => {

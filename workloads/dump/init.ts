@@ -121,13 +121,15 @@ export async function grantDatabasesToOwner(server: Pick<JobMysqld, "query">, ow
 }
 
 /** Creates the owner's account, temporarily with root's privileges and the one to read the binary log. */
-function buildOwnerStatements({ owner }: InitJobConfig, version: string): string[] {
+function buildOwnerStatements({ owner, encryption }: InitJobConfig, version: string): string[] {
   const [anyDefiner = ""] = getSeriesFeatures(version).definerPrivileges;
   const account = quoteAccount(owner, "%");
   return [
     `CREATE ROLE ${ROLE}`,
     `GRANT ${ROOT_PRIVILEGES}, ${STREAM_PRIVILEGE} ON *.* TO ${ROLE} WITH GRANT OPTION`,
     `GRANT ${ROOT_DYNAMIC_PRIVILEGES}, ${anyDefiner} ON *.* TO ${ROLE} WITH GRANT OPTION`,
+    // MySQL then rejects a handwritten ENCRYPTION='N'.
+    ...(encryption ? [`REVOKE TABLE_ENCRYPTION_ADMIN ON *.* FROM ${ROLE}`] : []),
     `CREATE USER ${account} DEFAULT ROLE ${ROLE}`,
     // MySQL considers only the default roles of a view's definer, and a file may change them.
     `GRANT ALL ON ${ALL_DATABASES_GRANT_PATTERN} TO ${account}`,
