@@ -1,10 +1,11 @@
 /** The state that the paths of one group of cases share: its statements, its directory and its results. */
-import { mkdtempSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { ConnectionOptions } from "mysql2/promise";
 import { getErrorMessage } from "../../utils/errorMessage";
+import { findFilesContainingText, PlainTextWatcher } from "../kit/backup/plainTextSearch";
 import { openConnection } from "../kit/process/query";
-import type { CaseGroup } from "./generator/cases";
+import { MARKER, type CaseGroup } from "./generator/cases";
 import type { Stage } from "./generator/features";
 import type { ServerOptions } from "./generator/serverOptions";
 import { findDifferences, formatDifference, identifyFact, type Difference, type Fact } from "./oracle/facts";
@@ -29,6 +30,7 @@ export const PATH_NAMES = [
   "init",
   "migration",
   "site",
+  "encryptingSite",
 ] as const;
 export type PathName = (typeof PATH_NAMES)[number];
 
@@ -50,6 +52,8 @@ export class GroupRun {
   readonly databases: readonly string[];
   readonly accounts: readonly string[];
   readonly finalOptions: ServerOptions;
+  private readonly watcher = new PlainTextWatcher(MARKER);
+  private readonly exposedFiles = new Set<string>();
 
   constructor(
     readonly group: CaseGroup,
@@ -73,13 +77,41 @@ export class GroupRun {
   }
 
   createDirectory(name: string): string {
-    return mkdtempSync(join(this.directory, `${name}-`));
+    const directory = mkdtempSync(join(this.directory, `${name}-`));
+    if (this.group.isEncrypted && (name === "volume" || name === "job")) this.forbidPlainRows(directory);
+    return directory;
+  }
+
+  /** From now on, it is a fault if any file in the directory contains the marker at any time. */
+  forbidPlainRows(directory: string): void {
+    this.watcher.watch(directory);
+  }
+
+  /** Shows that the search works, by requiring it to find the marker in a matching file of unencrypted data. */
+  async requirePlainRows(directory: string, files: RegExp): Promise<void> {
+    const found = (await findFilesContainingText(directory, MARKER)).find((file) => files.test(file));
+    if (found === undefined) this.addFault("marker", `the search found no plain rows in ${String(files)}`);
+    else this.log(`marker: found, as expected, in the unencrypted ${found}`);
+  }
+
+  /** @param label the path that has just ended. Others may be running at the same time */
+  private reportPlainRows(label: string, files: readonly string[]): void {
+    for (const file of files.filter((one) => !this.exposedFiles.has(one))) {
+      this.exposedFiles.add(file);
+      this.addFault(label, `plain rows were written to ${file}`);
+    }
+  }
+
+  async close(): Promise<void> {
+    this.reportPlainRows("marker", await this.watcher.close());
+    rmSync(this.directory, { recursive: true, force: true });
   }
 
   /** Runs a path if it was selected. An error counts as a fault, and does not stop the other paths. */
   async runPath(path: PathName, work: () => Promise<void>): Promise<void> {
-    if (this.includes(path))
-      await work().catch((error: unknown) => this.addFault(path, getErrorMessage(error)));
+    if (!this.includes(path)) return;
+    await work().catch((error: unknown) => this.addFault(path, getErrorMessage(error)));
+    this.reportPlainRows(path, await this.watcher.search());
   }
 
   log(text: string): void {

@@ -11,12 +11,13 @@ import { generateCaseGroup } from "./generator/cases";
 import { GroupRun, PATH_NAMES, type PathName } from "./groupRun";
 import { runBackupPaths } from "./paths/backups";
 import { checkMigration } from "./paths/migration";
-import { checkSites } from "./paths/sites";
+import { checkEncryptingSite, checkSites } from "./paths/sites";
 import { runOnPlainMysql } from "./plainMysql";
 
 /** The number of groups that run at a time. */
 const LANES = 2;
 const ADDRESSES_PER_LANE = 5;
+const REPLICATION_PATHS: readonly PathName[] = ["migration", "site", "encryptingSite"];
 
 function readPaths(): readonly PathName[] {
   if (!process.env["ONLY"]) return PATH_NAMES;
@@ -32,10 +33,11 @@ async function runGroup(run: GroupRun): Promise<void> {
   const runReplicationPaths = async (): Promise<void> => {
     await run.runPath("migration", () => checkMigration(run, plain));
     await run.runPath("site", () => checkSites(run, plain));
+    await run.runPath("encryptingSite", () => checkEncryptingSite(run, plain));
   };
   const replication = runReplicationPaths();
   try {
-    if (run.includes(...PATH_NAMES.filter((name) => name !== "migration" && name !== "site")))
+    if (run.includes(...PATH_NAMES.filter((name) => !REPLICATION_PATHS.includes(name))))
       await runBackupPaths(run, plain);
   } finally {
     await replication;
@@ -57,11 +59,11 @@ async function main(directory: string): Promise<boolean> {
       const count = Math.min(groupSize, firstSeed + cases - seed);
       const group = generateCaseGroup(seed, count, TESTED_MYSQL_SERIES);
       console.log(
-        `Cases ${seed} to ${seed + count - 1} share these server options: ${JSON.stringify(group.options)}`,
+        `Cases ${seed} to ${seed + count - 1} share ${group.isEncrypted ? "encryption and " : ""}these server options: ${JSON.stringify(group.options)}`,
       );
       const run = new GroupRun(group, mkdtempSync(join(directory, "g")), paths, lane * ADDRESSES_PER_LANE);
       await runGroup(run).catch((error: unknown) => run.addFault("source", getErrorMessage(error)));
-      rmSync(run.directory, { recursive: true, force: true });
+      await run.close();
       if (run.faults.length > 0)
         failures.push(
           `${formatCount(run.faults.length, "fault")}: make test-round-trip MYSQL=${TESTED_MYSQL_SERIES} SEED=${seed} CASES=${count} GROUP=${count}`,

@@ -21,6 +21,7 @@ export interface PlainServer {
   readonly server: ExternalTestServer;
   readonly login: ConnectionOptions;
   readonly port: number;
+  readonly directory: string;
 }
 
 /** Returns an initialised data directory with time zones, which the groups of a lane share. */
@@ -58,7 +59,7 @@ export async function startPlainServer(run: GroupRun, role: keyof typeof PORTS):
   };
   const options = Object.entries(settings).map(([name, value]) => `--${name}=${value}`);
   const server = await ExternalTestServer.start(TESTED_MYSQL_SERIES, { directory, port, options });
-  return { server, port, login: { socketPath: join(directory, "s"), user: "root" } };
+  return { server, port, directory, login: { socketPath: join(directory, "s"), user: "root" } };
 }
 
 export const buildOptionChanges = ({ group }: GroupRun): string[] =>
@@ -83,7 +84,9 @@ export async function runOnPlainMysql(run: GroupRun): Promise<Expectations> {
   const source = await startPlainServer(run, "source");
   try {
     const replica = await startPlainServer(run, "replica");
-    return await replicateStages(run, source, replica).finally(() => replica.server.close());
+    const expectations = await replicateStages(run, source, replica).finally(() => replica.server.close());
+    await run.requirePlainRows(source.directory, /\.\d{6}$/);
+    return expectations;
   } finally {
     await source.server.close();
   }

@@ -27,6 +27,8 @@ export interface GeneratedCase {
 export interface CaseGroup {
   readonly firstSeed: number;
   readonly options: OptionHistory;
+  /** Whether the clusters have `spec.encryption`. One of any three consecutive groups of the usual sizes does. */
+  readonly isEncrypted: boolean;
   readonly cases: readonly GeneratedCase[];
 }
 
@@ -37,6 +39,7 @@ export function generateCaseGroup(firstSeed: number, count: number, series: stri
   return {
     firstSeed,
     options,
+    isEncrypted: firstSeed % 3 === 1,
     cases: Array.from({ length: count }, (_, at) => generateCase(firstSeed + at, finalOptions, series)),
   };
 }
@@ -61,6 +64,7 @@ function generateCase(seed: number, options: ServerOptions, series: string): Gen
     ...["item", random.pick(["Order", "règle", "two words-"]), "added"].map((name) =>
       generateTable(context, name),
     ),
+    generateMarkedRows(context),
   ];
   const collect = (stage: Stage): string[] => [
     `USE ${database}`,
@@ -107,6 +111,21 @@ function generateTable({ random, seed, series }: FeatureContext, name: string): 
   const history = [...table.write(), ...table.alter(), ...table.write()];
   const later = table.write();
   return name === "added" ? { history: [...initial, ...history], later } : { initial, history, later };
+}
+
+/** Every stage writes rows with this text, which no file of an encrypted cluster may contain. */
+export const MARKER = "plain-row-marker";
+
+/** No statement contains the marker, so it is found only where rows are stored. */
+function generateMarkedRows({ seed, database }: FeatureContext): StageStatements {
+  const table = `${database}.marked${seed}`;
+  const insert = (id: number): string =>
+    `INSERT INTO ${table} (id, note) VALUES (${id}, REPLACE('${MARKER.replaceAll("-", " ")}', ' ', '-'))`;
+  return {
+    initial: [`CREATE TABLE ${table} (id INT PRIMARY KEY, note VARCHAR(40))`, insert(1)],
+    history: [insert(2), `ALTER TABLE ${table} ADD KEY (note)`],
+    later: [insert(3), `DELETE FROM ${table} WHERE id = 1`],
+  };
 }
 
 function generateLedger({ random, seed, database }: FeatureContext): StageStatements & { mistake: Mistake } {

@@ -1,10 +1,18 @@
 /** Runs the cases on one cluster, and at each stage the paths that start from it. */
 import { startClusterArchiver, type ArchiverProcess } from "../../kit/backup/archiveJob";
+import { getDirectoryStore } from "../../kit/backup/backupJob";
 import { declareRestoreAccount } from "../../kit/backup/restoreLogin";
 import { waitForApplicationAccount } from "../../kit/loopback/sessions";
-import { initialiseCluster, openPrimaryService, startRelaxedCluster } from "../../kit/loopback/steps";
+import { initialiseCluster, openPrimaryService } from "../../kit/loopback/steps";
 import type { Expectation, Expectations, GroupRun } from "../groupRun";
-import { buildClusterOptions, changeOptions, STEP_TIMEOUT_MS, SUBNETS } from "./clusters";
+import {
+  buildClusterOptions,
+  changeOptions,
+  mountKeys,
+  startGroupCluster,
+  STEP_TIMEOUT_MS,
+  SUBNETS,
+} from "./clusters";
 import { checkImports, checkSqlBootstrap, exportDatabases } from "./exports";
 import { PartialRestores } from "./partialRestores";
 import { checkSelectiveRestores } from "./selectiveRestores";
@@ -20,7 +28,7 @@ import {
 } from "./volumeRestores";
 
 export async function runBackupPaths(run: GroupRun, plain: Expectations): Promise<void> {
-  const cluster = await startRelaxedCluster({
+  const cluster = await startGroupCluster(run, {
     ...buildClusterOptions(run.group.options.initial),
     subnet: run.offset + SUBNETS.source,
   });
@@ -30,7 +38,7 @@ export async function runBackupPaths(run: GroupRun, plain: Expectations): Promis
     const primary = await initialiseCluster(cluster, STEP_TIMEOUT_MS);
     await waitForApplicationAccount(primary);
     const restoreLogin = await declareRestoreAccount(cluster, service.port);
-    archiver = startClusterArchiver(cluster, primary);
+    archiver = startClusterArchiver(cluster, primary, { key: mountKeys(run, cluster.directory).key });
     await runStages(new SourceCluster(run, cluster, primary), plain, archiver, restoreLogin);
   } finally {
     service.close();
@@ -66,6 +74,9 @@ async function runStages(
   const live = { ...(await advance("later")), replicaDifferences: [] };
   await archiver.waitForTransactionsOf(source.primary);
   await archiver.stop();
+  if (!run.group.isEncrypted)
+    for (const files of [/\.tar\.zst$/, /\.binlog\.zst$/, ...(dump ? [/\.sql\.zst$/] : [])])
+      await run.requirePlainRows(getDirectoryStore(source.cluster).path, files);
   const beforeMistakes = { path, to: { beforeGtid: mistakes[0]?.gtid } };
 
   const restoreNewClusters = async (): Promise<void> => {

@@ -1,6 +1,9 @@
 /** Runs the product's Jobs and agents for a group, in the role of the controller. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import type { ConnectionOptions } from "mysql2/promise";
 import { BOOTSTRAP_HOLD } from "../../../api/kinds/eventHolds";
+import type { CommonJobConfig } from "../../../api/wire/backups";
 import { parseMigrationReportLine } from "../../../api/wire/migrationReport";
 import { startBackupJobProcess, writeMysqldWrapperScript } from "../../kit/backup/backupJob";
 import { resolveMysqlClientCommands } from "../../kit/dumps/clients";
@@ -23,11 +26,32 @@ export const SUBNETS = { source: 150, restored: 151, migrated: 152, sites: 153 }
 
 export const getLogin = ({ directory }: LoopbackInstance): ConnectionOptions => getAgentLogin(directory);
 
+export const ENCRYPTION_KEY = "a key that nobody guesses";
+
 export const buildClusterOptions = (options: ServerOptions): LoopbackClusterOptions => ({
   members: 1,
   config: { ...options, ...SIZE_OPTIONS },
   usesCachedData: options["lower_case_table_names"] === undefined,
 });
+
+/** Starts a cluster that is encrypted if the group is. */
+export async function startGroupCluster(
+  run: GroupRun,
+  options: LoopbackClusterOptions,
+): Promise<LoopbackCluster> {
+  const encryption = run.group.isEncrypted && { encryptionKey: ENCRYPTION_KEY };
+  const cluster = await startRelaxedCluster({ ...encryption, ...options });
+  if (encryption) run.forbidPlainRows(cluster.directory);
+  return cluster;
+}
+
+/** Mounts the keys that the controller gives to the pods of an encrypted cluster. */
+export function mountKeys(run: GroupRun, directory: string): Pick<CommonJobConfig, "key" | "encryption"> {
+  if (!run.group.isEncrypted) return {};
+  const key = { secretName: "shop-keyring", key: "key", secret: run.createDirectory("keyring") };
+  writeFileSync(join(key.secret, "current"), ENCRYPTION_KEY);
+  return { key, encryption: { ...key, folder: join(directory, "memory") } };
+}
 
 export interface JobOutcome {
   readonly warnings: readonly string[];
@@ -51,6 +75,7 @@ export async function runJob(
   const directory = run.createDirectory("job");
   const job = startBackupJobProcess(directory, command, {
     ...config,
+    ...mountKeys(run, directory),
     acceptDifferences: accepted,
     mysqld: [writeMysqldWrapperScript(directory, prepareMysqlPackage())],
     clients: await resolveMysqlClientCommands(),
@@ -131,7 +156,7 @@ export async function observeVolume(
   expected: Expectation,
   { isHeld, ...overrides }: LoopbackClusterOptions & { readonly isHeld?: true } = {},
 ): Promise<Fact[]> {
-  const cluster = await startRelaxedCluster({
+  const cluster = await startGroupCluster(run, {
     ...buildClusterOptions(run.finalOptions),
     subnet: run.offset + SUBNETS.restored,
     clusterId: "7d3c1a52-0000-4000-8000-000000000151",

@@ -7,7 +7,6 @@ import { EXTERNAL_SERVER_ID } from "../../../api/wire/externalServer";
 import type { ExternalLinkSource } from "../../../api/wire/link";
 import { selectDataOptions } from "../../../api/mysql/dataOptions";
 import { parseSiteResponse } from "../../../lib/agentClient/parseResponses";
-import { startRelaxedCluster } from "../../kit/loopback/steps";
 import { TEST_MYSQL_ACCOUNTS, type LoopbackInstance } from "../../kit/process/cluster";
 import { TESTED_MYSQL_SERIES } from "../../kit/process/mysqlPackage";
 import { startReplicationLinkProcess } from "../../kit/process/siteLink";
@@ -25,6 +24,7 @@ import {
   getLogin,
   observeNewPrimary,
   runJob,
+  startGroupCluster,
   STEP_TIMEOUT_MS,
   SUBNETS,
 } from "./clusters";
@@ -62,7 +62,7 @@ async function migrate(run: GroupRun, source: PlainServer, plain: Expectations):
   const data = run.createDirectory("volume");
   const options = selectDataOptions(run.finalOptions);
   const copy = await runJob(run, JOB_COMMAND.migrate, { ...config, data, options });
-  const cluster = await startRelaxedCluster({
+  const cluster = await startGroupCluster(run, {
     ...buildClusterOptions(run.finalOptions),
     subnet: run.offset + SUBNETS.migrated,
     restoredVolume: data,

@@ -11,7 +11,7 @@ import {
 } from "../../kit/process/twoSites";
 import type { Expectation, Expectations, GroupRun } from "../groupRun";
 import { waitForReplica } from "../plainMysql";
-import { buildClusterOptions, getLogin, observeNewPrimary, SUBNETS } from "./clusters";
+import { buildClusterOptions, ENCRYPTION_KEY, getLogin, observeNewPrimary, SUBNETS } from "./clusters";
 
 /**
  * One table with session-dependent expressions makes a site ask for a clone. The first site therefore loses the
@@ -20,9 +20,11 @@ import { buildClusterOptions, getLogin, observeNewPrimary, SUBNETS } from "./clu
 export async function checkSites(run: GroupRun, plain: Expectations): Promise<void> {
   // These options also rule out a rollback.
   const { binlog_transaction_compression, binlog_row_value_options, ...options } = run.finalOptions;
+  const encryption = run.group.isEncrypted && { encryptionKey: ENCRYPTION_KEY };
   const sites = new TwoSiteHarness(run.offset + SUBNETS.sites);
   try {
-    await sites.start({ a: 1, b: 1 }, buildClusterOptions(options));
+    await sites.start({ a: 1, b: 1 }, { ...buildClusterOptions(options), ...encryption });
+    if (encryption) for (const { directory } of Object.values(sites.clusters)) run.forbidPlainRows(directory);
     const [first, second] = [await sites.leader("a"), await sites.leader("b")];
     for (const stage of ["initial", "prepared", "history"] as const)
       await run.runStage(getLogin(first), stage);
@@ -51,6 +53,36 @@ export async function checkSites(run: GroupRun, plain: Expectations): Promise<vo
   }
 }
 
+/** An encrypted site receives every database from an unencrypted source, and takes the last writes after its promotion. */
+export async function checkEncryptingSite(run: GroupRun, plain: Expectations): Promise<void> {
+  const sites = new TwoSiteHarness(run.offset + SUBNETS.sites);
+  try {
+    await sites.start({ a: 1, b: 1 }, buildClusterOptions(run.finalOptions), {
+      encryptionKey: ENCRYPTION_KEY,
+    });
+    run.forbidPlainRows(sites.clusters.b.directory);
+    const [first, second] = [await sites.leader("a"), await sites.leader("b")];
+    for (const stage of ["initial", "prepared", "history"] as const)
+      await run.runStage(getLogin(first), stage);
+    const expected = { ...plain.history, facts: await run.observeSource(getLogin(first)) };
+    await waitForReplica(getLogin(first), getLogin(second));
+    await sites.stopLink("b");
+    await promoteByForce(sites, "b", 1);
+    run.compare("encryptingSite", expected, await observeNewPrimary(run, second, expected));
+    await run.runStage(getLogin(second), "later");
+  } finally {
+    await sites.close();
+  }
+}
+
+async function promoteByForce(sites: TwoSiteHarness, site: TestSiteName, epoch: number): Promise<void> {
+  await sites.waitForStatus(
+    site,
+    ({ phase }) => phase === "writes",
+    () => sites.createSiteClient(site).order({ do: "take", epoch }),
+  );
+}
+
 async function listSessionDependentTables(
   primary: LoopbackInstance,
   { facts }: Expectation,
@@ -77,11 +109,7 @@ async function loseWrites(
   await sites.stopLink(promoted);
   await write();
   const writer = { leader: sites.createSiteClient(promoted), unreadyMembers: [] };
-  await sites.waitForStatus(
-    promoted,
-    ({ phase }) => phase === "writes",
-    () => writer.leader.order({ do: "take", epoch }),
-  );
+  await promoteByForce(sites, promoted, epoch);
   const deposed = { epoch, writer: SITE_CLUSTER_IDS[promoted] };
   await sites.clusters[lost].putIntent({ site: { ...sites.getSourceSettings(lost), deposed } });
   if (lost === "b") await sites.link(lost);

@@ -8,7 +8,7 @@ import type { GeneratedCase } from "../generator/cases";
 import { narrowExpectation, type Expectation } from "../groupRun";
 import type { Fact } from "../oracle/facts";
 import { waitForReplica } from "../plainMysql";
-import { getLogin, observeVolume, runJob, STEP_TIMEOUT_MS } from "./clusters";
+import { ENCRYPTION_KEY, getLogin, observeVolume, runJob, STEP_TIMEOUT_MS } from "./clusters";
 import type { SourceCluster } from "./sourceCluster";
 
 async function restore(
@@ -60,7 +60,7 @@ export async function checkEncryptedClone(source: SourceCluster, expected: Expec
   const outcome = await runJob(run, "clone", { ...source.buildBackupConfig(), data });
   // Otherwise, the member would stay closed and name a table whose values a rebuild would change.
   writeFileSync(join(data, "allow-plain-tables"), "");
-  const facts = await observeVolume(run, data, expected, { encryptionKey: "a key that nobody guesses" });
+  const facts = await observeVolume(run, data, expected, { encryptionKey: ENCRYPTION_KEY });
   run.compare("encrypt", expected, facts, outcome);
 }
 
