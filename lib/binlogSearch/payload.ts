@@ -22,6 +22,17 @@ function parsePayloadHeader(event: Buffer): { fields: ReadonlyMap<number, number
   return { fields, bytes: at + 1 };
 }
 
+/**
+ * Returns the events in a whole payload event without its checksum, or undefined if they exceed `maxBytes`.
+ * @throws Error if the payload is malformed
+ */
+export function unpackSmallPayload(event: Buffer, maxBytes: number): Buffer | undefined {
+  const { fields, bytes } = parsePayloadHeader(event);
+  if (fields.get(FIELD.compression) !== ZSTD) return event.subarray(bytes);
+  if ((fields.get(FIELD.uncompressedBytes) ?? 0) > maxBytes) return undefined;
+  return zstdDecompressSync(event.subarray(bytes), { maxOutputLength: maxBytes });
+}
+
 async function* copyChunks(window: ByteWindow, end: number): AsyncGenerator<Buffer> {
   while (window.offset < end) {
     const count = Math.min(end - window.offset, CHUNK_BYTES);

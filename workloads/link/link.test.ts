@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { PassThrough, Writable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { setImmediate } from "node:timers/promises";
+import { zstdCompressSync } from "node:zlib";
 import { createConnection, type Connection } from "mysql2/promise";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import {
@@ -44,6 +45,16 @@ function tableMap(database: string, table: string): Buffer {
   return event;
 }
 
+/** Wraps a short event as `binlog_transaction_compression` does. */
+function compress(inner: Buffer): Buffer {
+  const packed = zstdCompressSync(inner);
+  const fields = Buffer.from([2, 1, 0, 3, 1, inner.length, 1, 1, packed.length, 0]);
+  const event = Buffer.concat([Buffer.alloc(EVENT_HEADER_BYTES), fields, packed, Buffer.alloc(4)]);
+  event.writeUInt8(BINLOG_EVENT.payload, 4);
+  event.writeUInt32LE(event.length, 9);
+  return event;
+}
+
 const gtid =
   events.find((event) => parseBinlogEventHeader(event).type === BINLOG_EVENT.taggedGtid) ?? Buffer.alloc(0);
 const transaction = (...others: readonly Buffer[]): Buffer => Buffer.concat([gtid, ...others]);
@@ -64,6 +75,12 @@ describe("emptying cluster-local transactions", () => {
   test.each<[string, Buffer, boolean]>([
     ["empties a write to porpoise.term", transaction(tableMap("porpoise", "term")), true],
     ["empties a write to porpoise.nudge", transaction(tableMap("porpoise", "nudge")), true],
+    [
+      "empties a compressed write to porpoise.term",
+      transaction(compress(tableMap("porpoise", "term"))),
+      true,
+    ],
+    ["keeps compressed application rows", transaction(compress(tableMap("app", "term"))), false],
     ["keeps a write to porpoise.site", transaction(tableMap("porpoise", "site")), false],
     ["keeps a write to porpoise.event", transaction(tableMap("porpoise", "event")), false],
     ["keeps application rows", transaction(tableMap("app", "term")), false],

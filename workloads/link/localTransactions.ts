@@ -7,10 +7,12 @@ import { parseBinlogEventHeader, BINLOG_EVENT } from "../../api/mysql/binlog";
 import {
   isInternalAccountStatement,
   CLUSTER_LOCAL_TABLES,
+  EVENT_CHECKSUM_BYTES,
   readMappedTableName,
   readQueryText,
   type InternalAccountNames,
 } from "../../api/mysql/events";
+import { unpackSmallPayload } from "../../lib/binlogSearch/payload";
 import { buildQueryEvent } from "./events";
 
 /** The agents never write a larger transaction. */
@@ -19,7 +21,7 @@ export const MAX_INSPECTED_TRANSACTION_BYTES = 65_536;
 /** Takes all events of a transaction and returns what a replica cluster should receive. */
 export function emptyIfClusterLocal(transaction: Buffer, accounts: InternalAccountNames): Buffer {
   const events = splitEvents(transaction);
-  return isClusterLocal(events, accounts) ? buildEmptyTransaction(events) : transaction;
+  return isClusterLocal(events.flatMap(unpackEvent), accounts) ? buildEmptyTransaction(events) : transaction;
 }
 
 function splitEvents(transaction: Buffer): readonly Buffer[] {
@@ -33,6 +35,13 @@ function splitEvents(transaction: Buffer): readonly Buffer[] {
 }
 
 const readEventType = (event: Buffer): number => event.readUInt8(4);
+
+/** With `binlog_transaction_compression`, the agents' rows are inside a payload event like any others. */
+function unpackEvent(event: Buffer): readonly Buffer[] {
+  if (readEventType(event) !== BINLOG_EVENT.payload) return [event];
+  const inner = unpackSmallPayload(event.subarray(0, -EVENT_CHECKSUM_BYTES), MAX_INSPECTED_TRANSACTION_BYTES);
+  return inner ? splitEvents(inner) : [event];
+}
 
 function isClusterLocal(events: readonly Buffer[], accounts: InternalAccountNames): boolean {
   const tables = events
