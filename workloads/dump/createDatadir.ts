@@ -65,6 +65,8 @@ export async function createDatadirFromSql(
     const gtids = await withEmptyServer(partial, serverOptions, async (server) => {
       // Data that is discarded after any failure needs no crash recovery. The setting is stored with the data.
       await server.query("ALTER INSTANCE DISABLE INNODB REDO_LOG");
+      // This tablespace receives accounts and histograms. The agent encrypts its own tables at the first start.
+      if (serverOptions.mysqld.encryption) await server.query("ALTER TABLESPACE mysql ENCRYPTION='Y'");
       await fill(server);
       await server.query("ALTER INSTANCE ENABLE INNODB REDO_LOG");
       const executed = await finish(server);
