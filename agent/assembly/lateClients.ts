@@ -15,7 +15,7 @@ import type { EndpointPublishTarget, PrimaryServiceWatcher } from "../routing/pu
 import { pollOnSharedTimer } from "../runtime/pollTimer";
 import { sleep } from "../runtime/sleep";
 import type { ReplicationTopology } from "../topology/topology";
-import { requestForwardedSessionDrain } from "./peerRequests";
+import { requestAccountHosts, requestForwardedSessionDrain } from "./peerRequests";
 
 /**
  * A new primary normally opens in a fraction of this time, but a cluster that is being deleted never gets
@@ -100,6 +100,7 @@ export class LateClientForwarding {
       ownAddresses: primaryService.listOwnAddresses(),
       readPrimaryAddresses: async () => (await target.slices.read("primary"))?.ips ?? [],
       isWritablePrimary: (host) => probeWritablePrimary(host, env.healthPort, FAST_ROUTING_MS),
+      readAccountHosts: (address) => requestAccountHosts(peers, address),
       probeService: () => primaryService.probe(),
       closeIdleSessions: () =>
         requestForwardedSessionDrain(peers, topology.member(), env.podIp).catch(() => undefined),

@@ -2,9 +2,12 @@
 import { SLOW_ROUTING_MS } from "../../utils/lateArrivals";
 import { getInstanceName } from "../../api/kinds/names";
 import {
+  ACCOUNT_HOSTS_PATH,
+  ACCOUNT_HOSTS_SCHEMA,
   DRAIN_PATH,
   DRAIN_RESPONSE_SCHEMA,
   FORWARDED_DRAIN_PATH,
+  type AccountHosts,
   type DrainResponse,
 } from "../../api/wire/drain";
 import type { MemberStatus } from "../../api/wire/memberStatus";
@@ -185,6 +188,14 @@ export async function requestPeerDrain(
     timeoutMs: DRAIN_TIMEOUTS_MS[method],
   });
   return parseReply(DRAIN_RESPONSE_SCHEMA, instance, { status, body });
+}
+
+/** @throws Error unless the member at this address responds successfully. */
+export async function requestAccountHosts(peers: PeerNetwork, address: string): Promise<AccountHosts> {
+  const instance = peers.findInstance(address);
+  if (instance === undefined) throw new Error(`no member is known to have the address ${address}`);
+  const reply = await peers.request(instance, { method: "GET", path: ACCOUNT_HOSTS_PATH, timeoutMs: 1_000 });
+  return parseReply(ACCOUNT_HOSTS_SCHEMA, instance, reply);
 }
 
 /** `address` is this member's own. @throws Error if no primary responds successfully. */

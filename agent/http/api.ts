@@ -58,7 +58,7 @@ export interface AgentApiDependencies {
   readonly certificates: Pick<CertificateSource, "current">;
   readonly replicaDrain: Pick<
     ReplicaDrain,
-    "countConnections" | "closeConnections" | "closeForwardedConnections"
+    "countConnections" | "closeConnections" | "closeForwardedConnections" | "listAccountHosts"
   >;
   readonly serviceProbe: Pick<ServiceProbe, "probeFromThisNode">;
   readonly staleReplica: Pick<StaleReplicaDrain, "status" | "isStale">;
@@ -157,11 +157,12 @@ function createDrainHandlers({
   serviceProbe,
 }: AgentApiDependencies): Pick<
   AgentApi,
-  "countConnections" | "drainConnections" | "drainForwardedConnections" | "probeService"
+  "countConnections" | "drainConnections" | "drainForwardedConnections" | "listAccountHosts" | "probeService"
 > {
   return {
     countConnections: () => replicaDrain.countConnections().catch(toConflictResponse),
     drainConnections: () => replicaDrain.closeConnections().catch(toConflictResponse),
+    listAccountHosts: () => replicaDrain.listAccountHosts().catch(toConflictResponse),
     async drainForwardedConnections(body) {
       const request = parseWireMessage(FORWARDED_DRAIN_REQUEST_SCHEMA, body);
       if (typeof request === "string") return { status: 400, reason: request };

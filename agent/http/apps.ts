@@ -6,7 +6,13 @@ import type { IncomingMessage } from "node:http";
 import express, { type Express, type NextFunction, type Request, type Response } from "express";
 import type { AccountsInspection } from "../../api/wire/accountsInspection";
 import type { AccountsReport } from "../../api/wire/accountsReport";
-import { DRAIN_PATH, FORWARDED_DRAIN_PATH, type DrainResponse } from "../../api/wire/drain";
+import {
+  ACCOUNT_HOSTS_PATH,
+  DRAIN_PATH,
+  FORWARDED_DRAIN_PATH,
+  type AccountHosts,
+  type DrainResponse,
+} from "../../api/wire/drain";
 import type { PasswordsResponse } from "../../api/wire/passwords";
 import type { IntentResponse } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
@@ -64,6 +70,7 @@ export interface AgentApi {
   switchover(body: unknown): TransferResult | Promise<TransferResult>;
   countConnections(): Promise<DrainResponse | ErrorResponse>;
   drainConnections(): Promise<DrainResponse | ErrorResponse>;
+  listAccountHosts(): Promise<AccountHosts | ErrorResponse>;
   drainForwardedConnections(body: unknown): Promise<DrainResponse | ErrorResponse>;
   probeService(body: unknown): Promise<ServiceProbeResponse | ErrorResponse>;
   reportStaleness(body: unknown): ReadServicesResponse | ErrorResponse;
@@ -189,6 +196,7 @@ export function createAgentApiApp(api: AgentApi, isAgent: AgentIdentityCheck): E
   });
   app.get(DRAIN_PATH, async (_request, response) => send(response, await api.countConnections()));
   app.post(DRAIN_PATH, async (_request, response) => send(response, await api.drainConnections()));
+  app.get(ACCOUNT_HOSTS_PATH, async (_request, response) => send(response, await api.listAccountHosts()));
   app.post(FORWARDED_DRAIN_PATH, async (request, response) =>
     send(response, await api.drainForwardedConnections(request.body)),
   );

@@ -87,6 +87,7 @@ function stubApi(change: Partial<AgentApi> = {}): AgentApi {
     drainConnections: no,
     handleSiteCommand: no,
     readPrimaryAddresses: no,
+    listAccountHosts: no,
     drainForwardedConnections: no,
     probeService: no,
     restore: no,

@@ -48,6 +48,8 @@ export interface PeerNetwork {
   /** Records the addresses that the leader reports for these members. */
   learnAddresses(known: Readonly<Record<MemberId, string>>): void;
   addresses(): readonly string[];
+  /** Returns the peer that is known to have this address. */
+  findInstance(address: string): string | undefined;
   /**
    * Returns the host that mysqld uses to connect to another member, which is normally that agent's address. A
    * name would need DNS, which may have been running on the failed node, and a lookup sent there takes five
@@ -137,6 +139,11 @@ class PeerSet implements PeerNetwork {
   addresses(): readonly string[] {
     const { addresses, getHost } = this.options;
     return this.instances.flatMap((instance) => addresses.get(getHost(instance)) ?? []);
+  }
+
+  findInstance(address: string): string | undefined {
+    const { addresses, getHost } = this.options;
+    return this.instances.find((instance) => addresses.get(getHost(instance)) === address);
   }
 
   mysqldHost(instance: string): string {

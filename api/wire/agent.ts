@@ -24,6 +24,7 @@
  *   POST /v1/publish   Writes an EndpointSlice for a leader that cannot reach the Kubernetes API. Returns 204.
  *   GET  /v1/primary-addresses  Reads the primary Service's addresses for such a member (publish.ts).
  *   POST /v1/service-probe    Connects through a Service for a member that has left it (publish.ts).
+ *   GET  /v1/account-hosts    Lists the accounts' hosts for a former primary that forwards clients (drain.ts).
  *   POST /v1/drain/forwarded  Closes the idle sessions that a former primary has forwarded (drain.ts).
  *
  * Port 8080 is plain HTTP and read-only. It serves /livez, /readyz, /primary and /replica (200 or 503),

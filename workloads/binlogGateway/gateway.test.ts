@@ -1,12 +1,13 @@
 import { X509Certificate } from "node:crypto";
 import { describe, expect, test } from "vitest";
+import { hostAdmitsAddress, selectsSameAccount } from "../../api/mysql/relayedLogins";
 import { BINLOG_EVENT } from "../../api/mysql/binlog";
 import { parseGtidSet } from "../../api/mysql/gtid";
 import { createTestCa } from "../../test/kit/certificates";
 import { encodeBinlogDumpGtidCommand } from "../binlog/encode";
 import { buildBinlogEvent } from "../link/events";
 import { MAX_PACKET_BYTES, framePackets } from "../../lib/mysqlProtocol/packets";
-import { isUsernameAllowed, matchesAccountHost, selectsSameAccount } from "./accounts";
+import { isUsernameAllowed } from "./accounts";
 import { copyDump } from "./dump";
 import { classifyCommand } from "./protocol";
 import { isClusterCertificate } from "./tls";
@@ -100,7 +101,7 @@ test.each([
   ["192.0.2.0/x", "192.0.2.0", false],
   ["localhost", "127.0.0.1", false],
 ])("account host '%s' and address %s match: %s", (host, address, expected) => {
-  expect(matchesAccountHost(host, address)).toBe(expected);
+  expect(hostAdmitsAddress(host, address)).toBe(expected);
 });
 
 test("a login is forwarded only if no account of that name tells the client from the gateway", () => {

@@ -4,6 +4,7 @@
  */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { hostAdmitsAddress, selectsSameAccount } from "../../api/mysql/relayedLogins";
 import { splitAccountName } from "../../api/mysql/accountName";
 import { getStreamingUsername } from "../../api/mysql/binlogAccount";
 import { STREAMING_PASSWORD_KEY, type BinlogGatewayConfig } from "../../api/wire/binlogGateway";
@@ -13,7 +14,7 @@ import {
   isTlsRequest,
 } from "../../lib/mysqlProtocol/messages";
 import { RESPONSE } from "../../lib/mysqlProtocol/packets";
-import { isUsernameAllowed, matchesAccountHost, selectsSameAccount } from "./accounts";
+import { isUsernameAllowed } from "./accounts";
 import { changeUser, mergeHandshake } from "./changeUser";
 import type { PacketChannel } from "./channel";
 import type { HostRestrictions } from "./primary";
@@ -97,7 +98,7 @@ function checkAccount(
 async function checkSession({ primary, clientAddress }: GatewaySession, user: string): Promise<string> {
   const [account = "", isReplica] = await primary.evaluate(["CURRENT_USER()", "@@global.super_read_only"]);
   const selected = splitAccountName(account);
-  if (selected.user !== user || !matchesAccountHost(selected.host, clientAddress))
+  if (selected.user !== user || !hostAdmitsAddress(selected.host, clientAddress))
     throw refuseAddress(user, clientAddress);
   // A replica can have applied transactions that no quorum has, and a snapshot would contain them.
   if (isReplica !== "0") throw new Error("the server is no longer the primary");

@@ -43,6 +43,7 @@ export function createFencedAgentApi({
     switchover: () => ({ accepted: false, reason: REASON }),
     publish: async () => ({ result: "unreachable", reason: REASON }),
     readPrimaryAddresses: async () => refused,
+    listAccountHosts: async () => refused,
     drainForwardedConnections: async () => refused,
     probeService: async () => refused,
     countConnections: async () => refused,

@@ -1,5 +1,5 @@
 /** Moves the readers off a replica that is about to stop or to become the primary (docs/adr/0065). */
-import type { DrainResponse } from "../../../api/wire/drain";
+import type { AccountHosts, DrainResponse } from "../../../api/wire/drain";
 import type { ClusterIntent } from "../../../api/wire/intent";
 import type { PublishedEndpoint } from "../../../api/wire/publish";
 import { getErrorMessage } from "../../../utils/errorMessage";
@@ -10,6 +10,7 @@ import {
   listApplicationSessions,
   type ClientSessionPort,
 } from "../../mysqld/clients/idleSessions";
+import { readAccountHosts } from "../forward/accountHosts";
 import type { EndpointPublishTarget } from "../publish";
 import type { MemberMysqld } from "../../member/control";
 import { sleep } from "../../runtime/sleep";
@@ -65,6 +66,11 @@ export class ReplicaDrain {
     const result = await closeSessionsWhenIdle(await this.openPort(), limits);
     log.info(result, "drained the replica's client connections");
     return { connections: result.busy };
+  }
+
+  /** On a primary, tells its predecessor whom it may forward. @throws the server's error */
+  async listAccountHosts(): Promise<AccountHosts> {
+    return readAccountHosts(await this.openPort({ mayBePrimary: true }));
   }
 
   /** On a primary, closes the sessions that its predecessor has forwarded. @throws as `countConnections` */

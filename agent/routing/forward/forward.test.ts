@@ -4,6 +4,7 @@ import { connect, createServer, type AddressInfo, type Server, type Socket } fro
 import { afterEach, expect, vi } from "vitest";
 import { testOnLinux } from "../../../test/kit/platform";
 import { silentLog } from "../../runtime/log";
+import { mayForwardClient } from "./accountHosts";
 import { ServiceProbe } from "./serviceProbe";
 import { forwardBesideMysqld, forwardFromTerminatingPod, type ClientForwardingOptions } from "./forward";
 
@@ -78,6 +79,7 @@ async function createFixture({ sharesPort = false } = {}): Promise<Fixture> {
   const options: ClientForwardingOptions = {
     port,
     ownAddresses: [FORMER],
+    readAccountHosts: () => Promise.resolve({ hosts: ["%", "localhost"], resolvesNames: false }),
     probeService: () => Promise.resolve(false),
     closeIdleSessions: () => Promise.resolve(),
     signal: new AbortController().signal,
@@ -143,6 +145,44 @@ test("briefly holds clients that connect before the new primary is known and wri
     expect(client.receivedText()).toBe("next;");
   }, WAIT_OPTIONS);
   await forwarded;
+});
+
+test("disconnects a client whose account could differ, or if the accounts are unknown", async () => {
+  const { port, formerPrimary, forward } = await createFixture();
+  const from = "127.83.0.9";
+  let hosts: string[] | undefined;
+  const ended = new AbortController();
+  formerPrimary.close();
+  const forwarded = forward({
+    signal: ended.signal,
+    now: () => 0,
+    readAccountHosts: async () => ({
+      hosts: hosts ?? (await Promise.reject(new Error())),
+      resolvesNames: false,
+    }),
+  });
+  await connectWithRetry(port);
+  for (hosts of [undefined, ["%", FORMER], ["%", from]]) {
+    const client = connectClient(FORMER, port, from);
+    await Promise.race([client.closed, once(client.socket, "data")]);
+    expect(client.receivedText()).toBe("");
+  }
+  hosts = ["%", "127.83.%", "10.%"];
+  await vi.waitFor(async () => {
+    const client = connectClient(FORMER, port, from);
+    await Promise.race([client.closed, once(client.socket, "data")]);
+    expect(client.receivedText()).toBe("next;");
+  }, WAIT_OPTIONS);
+  ended.abort();
+  await forwarded;
+});
+
+test("forwards no client if an account's host may be a name that MySQL resolves", () => {
+  const mayForward = (host: string, resolvesNames: boolean): boolean =>
+    mayForwardClient({ hosts: ["%", "localhost", host], resolvesNames }, "10.0.0.1", "10.0.0.2");
+  const hosts = ["10.%", "10.0.0.0/8", "fd00:%", "app.example", "%.example", "1st.example"];
+  expect(hosts.filter((host) => mayForward(host, false))).toEqual(hosts);
+  expect(hosts.filter((host) => mayForward(host, true))).toEqual(hosts.slice(0, 3));
 });
 
 test("delivers the response to every forwarded statement before closing", async () => {

@@ -1,15 +1,18 @@
 /**
  * Forwards the clients that nodes still route to a former primary (docs/adr/0167). The agent listens on mysqld's
  * port at the pod's own addresses, which takes precedence over mysqld's wildcard, and forwards each connection to
- * the Service's current endpoint.
+ * the Service's current endpoint. A client whose address matters to any account is disconnected instead.
  *
  * Safety does not depend on this module: terms decide who may write the Service's EndpointSlice
  * (publish/conditionalWrite.ts), and a mysqld that is not yet writable rejects clients.
  */
 import { createServer, type Socket } from "node:net";
+import type { AccountHosts } from "../../../api/wire/drain";
+import { getErrorMessage } from "../../../utils/errorMessage";
 import { LateArrivalWatch } from "../../../utils/lateArrivals";
 import type { AgentLogger } from "../../runtime/log";
 import { sleep } from "../../runtime/sleep";
+import { mayForwardClient } from "./accountHosts";
 import { ForwardedConnection } from "./connection";
 
 export interface ClientForwardingOptions {
@@ -20,6 +23,8 @@ export interface ClientForwardingOptions {
   readonly readPrimaryAddresses: () => Promise<readonly string[]>;
   /** Checks whether the member at this address is a writable primary. Never throws. */
   readonly isWritablePrimary: (address: string) => Promise<boolean>;
+  /** Asks the member at this address. @throws if it does not respond. */
+  readonly readAccountHosts: (address: string) => Promise<AccountHosts>;
   /** Connects through the primary Service. See `ServiceProbe.probe`. */
   readonly probeService: () => Promise<boolean>;
   /** Has the new primary close the forwarded sessions between two transactions. Never rejects. */
@@ -86,8 +91,13 @@ class ClientForwarder {
   readonly opened: Promise<string | undefined>;
   /** The same, as soon as the Service names it. */
   successor: Promise<string | undefined>;
+  private isOpen = false;
   private changedAt = 0;
   private arrivals = 0;
+  private refused = 0;
+  /** Clients that arrive together share one request. A finished one is never reused, because accounts change. */
+  private readonly hostRequests = new Map<string, Promise<AccountHosts | undefined>>();
+  private hostsError: string | undefined;
   private readonly connections = new Set<ForwardedConnection>();
 
   constructor(private readonly options: ClientForwardingOptions) {
@@ -98,29 +108,53 @@ class ClientForwarder {
       // A client that logs in before the new primary is writable is rejected and must reconnect.
       const isWritable = async () => (await options.isWritablePrimary(address)) || undefined;
       await poll(isWritable, () => WRITABLE_TIMEOUT_MS, options.signal);
+      this.isOpen = true;
+      this.hostRequests.clear();
       return address;
     });
   }
 
   accept(client: Socket): void {
-    const { listMemberAddresses, ownAddresses, port } = this.options;
+    const address = client.remoteAddress;
     this.arrivals += 1;
-    if (listMemberAddresses().includes(client.remoteAddress ?? "")) return void client.destroy();
+    if (address === undefined || this.options.listMemberAddresses().includes(address))
+      return void client.destroy();
     const connection = new ForwardedConnection(client);
     this.connections.add(connection);
     client.once("close", () => this.connections.delete(connection));
     const timer = setTimeout(() => connection.destroy(), MAX_CLIENT_HOLD_MS);
-    // The handshake costs a new server thread and a round trip, so start it before the new primary is
-    // writable.
-    void this.successor.then((host) => {
-      if (host === undefined) return;
-      this.forwarded += 1;
-      connection.connectToServer({ host, port, localAddress: ownAddresses[0] });
-    });
-    void this.opened.then(() => {
+    void this.connectIfPermitted(connection, address).then((isPermitted) => {
       clearTimeout(timer);
-      connection.open();
+      if (isPermitted) connection.open();
+      else connection.destroy();
     });
+  }
+
+  private async connectIfPermitted(connection: ForwardedConnection, client: string): Promise<boolean> {
+    const { ownAddresses, port } = this.options;
+    const host = await this.successor;
+    if (host === undefined) return false;
+    const wasOpen = this.isOpen;
+    if (!(await this.mayForward(client, host))) return false;
+    // The handshake costs a new server thread and a round trip, so start it before the new primary is writable.
+    this.forwarded += 1;
+    connection.connectToServer({ host, port, localAddress: ownAddresses[0] });
+    // Until then, it may not have applied the latest account changes.
+    return wasOpen || this.opened.then(() => this.mayForward(client, host));
+  }
+
+  private async mayForward(client: string, primary: string): Promise<boolean> {
+    const { readAccountHosts, ownAddresses } = this.options;
+    const request =
+      this.hostRequests.get(primary) ??
+      readAccountHosts(primary)
+        .catch((error: unknown) => void (this.hostsError = getErrorMessage(error)))
+        .finally(() => this.hostRequests.delete(primary));
+    this.hostRequests.set(primary, request);
+    const hosts = await request;
+    const isPermitted = hosts !== undefined && mayForwardClient(hosts, client, ownAddresses[0] ?? "");
+    if (!isPermitted) this.refused += 1;
+    return isPermitted;
   }
 
   /** Ends when the nodes have applied the change. */
@@ -136,10 +170,9 @@ class ClientForwarder {
       const source = { countArrivals: async () => this.arrivals, probe: () => this.probe(), now };
       await new LateArrivalWatch(this.changedAt, source).wait(() => signal.aborted);
       clearInterval(timer);
-      log.info(
-        { clients: this.forwarded, ms: Math.round(now() - this.changedAt) },
-        "stopped forwarding clients",
-      );
+      const { forwarded: clients, refused, hostsError } = this;
+      const ms = Math.round(now() - this.changedAt);
+      log.info({ clients, refused, hostsError, ms }, "stopped forwarding clients");
     }
     port.release();
     await this.closeConnections();

@@ -120,6 +120,7 @@ describe.each(["another workload", "a cluster of the same name elsewhere"])(
       ["GET", "/v1/primary-addresses"],
       ["POST", "/v1/service-probe"],
       ["POST", "/v1/drain/forwarded"],
+      ["GET", "/v1/account-hosts"],
     ] as const)("%s %s is rejected", async (method, path) => {
       handledRequests.length = 0;
       expect(await requestStatus(method, path)).toBe(403);

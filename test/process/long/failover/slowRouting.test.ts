@@ -1,14 +1,17 @@
 /** Planned changes while the nodes keep routing to a member that has left its Service (docs/adr/0167). */
 import { readFile } from "node:fs/promises";
+import { connect } from "node:net";
 import type { Connection } from "mysql2/promise";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { expectWritesThroughSlowSwitchover, SlowService } from "../../../kit/faults/slowService";
 import { startRelaxedCluster } from "../../../kit/loopback/steps";
 import {
   connectAsApplication,
+  LOOPBACK_PORTS,
   type LoopbackCluster,
   type LoopbackInstance,
 } from "../../../kit/process/cluster";
+import { openConnection } from "../../../kit/process/query";
 import { waitForWritableCluster } from "../../../kit/proxy/scenarios";
 import { requestSwitchover } from "../../../kit/process/switchover";
 import { waitUntil } from "../../../kit/waits";
@@ -59,6 +62,39 @@ test("writers continue through a Service that still routes to the former primary
   const former = await expectWritesThroughSlowSwitchover(cluster, primaryService);
   const direct = await connectAsApplication(former.host);
   expect(await readHost(direct).finally(() => direct.destroy())).toBe(former.host);
+});
+
+test("a client is forwarded only while no account's host tells it from the former primary", async () => {
+  const client = "127.0.177.200";
+  const former = await cluster.waitForPrimary();
+  const limited = [`barred@'${former.host}'`, `permitted@'${client}'`];
+  for (const account of [...limited, "anywhere"])
+    await former.sql(`CREATE USER ${account} IDENTIFIED BY 'pw'`);
+  /** Returns the server that admitted the client, MySQL's error number, or "closed". */
+  const logIn = (user: string): Promise<string | number> =>
+    openConnection({
+      stream: () => connect({ host: former.host, port: LOOPBACK_PORTS.mysql, localAddress: client }),
+      ssl: { rejectUnauthorized: false },
+      user,
+      password: "pw",
+    })
+      .then((connection) => readHost(connection).finally(() => connection.destroy()))
+      .catch(({ errno = 0 }: { errno?: number }) => (errno > 0 ? errno : "closed"));
+  expect([await logIn("barred"), await logIn("permitted")]).toEqual([1045, former.host]);
+
+  const before = await countForwardings(former);
+  await primaryService.freezeRoutes();
+  await requestSwitchover(former);
+  await waitUntil("the forwarding to start", async () => (await countForwardings(former)) > before);
+  const outcomes = new Set<string>();
+  for (let attempt = 0; attempt < 3; attempt += 1)
+    for (const user of ["barred", "permitted"]) outcomes.add(`${user}: ${await logIn(user)}`);
+  expect([...outcomes]).toEqual(["barred: closed", "permitted: closed"]);
+
+  const next = await cluster.waitForPrimary({ ready: 1 });
+  await next.sql(`DROP USER ${limited.join()}`);
+  await waitUntil("the client to be forwarded", async () => (await logIn("anywhere")) === next.host);
+  await cluster.waitForPrimary();
 });
 
 test("a former primary serves no reads while a node routes to it, even if no client connects", async () => {
