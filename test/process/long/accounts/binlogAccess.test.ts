@@ -209,6 +209,12 @@ test.each(["audited", "audited-with-a-very-long-name"])(
   },
 );
 
+test("a user's connection limit applies through the gateway", async () => {
+  await apply("single", { grants: CDC, limits: { connections: 1 } });
+  await logIn("single", { stream });
+  await expect(logIn("single", { stream })).rejects.toThrow();
+});
+
 test("a namesake that was created with SQL does not get the streaming account", async () => {
   await apply("shared", { grants: CDC });
   await primary.sql(`CREATE USER shared@'127.0.%' IDENTIFIED BY '${BINLOG_PASSWORD}'`);
