@@ -63,6 +63,7 @@ export const UNEXERCISED_PERMISSIONS: Readonly<Record<string, string>> = {
     "needed for a replica cluster or a clone in another namespace",
   "porpoise.dev/mysqlclusters list": "admission lists them only when a cluster no longer allows a namespace",
   "configmaps get": "admission reads the request history only for objects from a GitOps tool",
+  "services get": "admission reads a Service only for a user of the binlog Service",
   "resourcequotas list": "checked before a volume is expanded",
   "events get": "increments the count of an event that recurs within an hour",
   "events list": "only events explain why a StatefulSet cannot create its pod",

@@ -39,6 +39,7 @@ export type AdmissionReadableKind =
   | "Node"
   | "PersistentVolume"
   | "PersistentVolumeClaim"
+  | "Service"
   | "VolumeSnapshotClass"
   | "StorageClass";
 

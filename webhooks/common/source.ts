@@ -81,6 +81,12 @@ export const ADMISSION_PERMISSIONS: readonly RbacPermission[] = [
   },
   {
     apiVersion: "v1",
+    kinds: ["Service"],
+    verbs: ["get"],
+    reason: "rejects a user of the binlog Service if another Service has its name",
+  },
+  {
+    apiVersion: "v1",
     kinds: ["Namespace"],
     verbs: ["get"],
     reason: "reads the mode and the exemptions of the production policy",

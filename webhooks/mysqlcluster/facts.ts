@@ -11,6 +11,7 @@ import { readClustersLosingAccess } from "./approvalPlan";
 import { listPossiblyCollidingClusters } from "./collisions";
 import { readBootstrapBackups } from "./bootstrapBackups";
 import { listReferencedObjects, isSameObjectReference, type SpecObjectReference } from "./references";
+import { readUsersWithHosts } from "./proxy";
 import { readPossibleReplicaClusters } from "./replicaClusterPlan";
 import { readRetainedClaims } from "./retainedVolumes";
 import type { ClusterAdmissionFacts } from "./rule";
@@ -37,7 +38,7 @@ export async function readClusterAdmissionFacts(
   const after = applyClusterDefaults(next.spec);
   const before = previous && applyClusterDefaults(previous.spec);
   if (before !== undefined && !hasSpecValueChanged(before, after)) return {};
-  const [storageClass, found, similarClusters, restoreFacts, kubernetesMinor, losingAccess, related] =
+  const [storageClass, found, similarClusters, restoreFacts, kubernetesMinor, losingAccess, users, related] =
     await Promise.all([
       mayExpandVolumes(before, after) ? readStorageClass(after.storage.storageClass, reader) : undefined,
       readReferencedObjects(next, reader),
@@ -45,6 +46,7 @@ export async function readClusterAdmissionFacts(
       readBootstrapBackups(next, previous, reader),
       dependsOnKubernetesVersion(before, after) ? readKubernetesMinor(reader) : undefined,
       readClustersLosingAccess(next, previous, reader),
+      readUsersWithHosts(next, previous, reader),
       previous
         ? readPossibleReplicaClusters(previous, after.version, reader)
         : readRetainedClaims(next, reader).then((claims) =>
@@ -75,6 +77,7 @@ export async function readClusterAdmissionFacts(
     ...(encryptedSources.length > 0 && { encryptedSources }),
     ...(approvals.length > 0 && { approvals }),
     ...losingAccess,
+    ...users,
     ...related,
   };
 }

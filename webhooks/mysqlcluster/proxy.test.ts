@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../api/kinds/mysqlcluster";
 import { formatValidationProblem, formatAdmissionWarnings } from "../../api/kinds/problem";
-import { validateProxy } from "./proxy";
+import type { AdmissionReader } from "../common/reader";
+import { readUsersWithHosts, validateProxy } from "./proxy";
 import { buildShopCluster } from "../../test/samples/webhookCluster";
 import { validateServices } from "./services";
 import { reviewClusterChange } from "./validate";
@@ -14,9 +15,24 @@ test("enabling a proxy describes the new route and warns about client addresses"
   expect(changed({}, haproxy)).toEqual([
     "plan: online: proxy.type default -> haproxy",
     "plan: proxy: Service shop routes to shop-proxy as soon as a proxy pod is ready",
-    "advice: MySQL sees the proxy's address as the client host, so accounts limited to other hosts cannot log in.",
+    "advice: MySQL sees the proxy's address, so an account with a host, made with SQL, admits all of its clients or none.",
     "plan: service: shop-proxy is created",
   ]);
+});
+
+test("rejects a new proxy while a MySQLUser admits only some hosts, but no other change", async () => {
+  const next = buildShopCluster(haproxy);
+  const users = [["%"], ["10.1.%"]].map((hosts, i) => ({
+    metadata: { name: `api-${i}`, namespace: next.metadata.namespace },
+    spec: { cluster: "shop", hosts },
+  }));
+  const reader = { list: async () => users } as unknown as AdmissionReader;
+  const review = async (before: MySQLClusterSpec) =>
+    validateProxy({ next, facts: await readUsersWithHosts(next, buildShopCluster(before), reader) });
+  expect((await review({})).map(formatValidationProblem)).toEqual([
+    `spec.proxy.type: would hide the clients' addresses from spec.hosts of MySQLUser ${next.metadata.namespace}/api-1; got haproxy. Remove those hosts, and set spec.networkPolicy.clients instead.`,
+  ]);
+  expect(await review({ proxy: { type: "router" } })).toEqual([]);
 });
 
 test("disabling a proxy reroutes clients before it removes the pods", () => {

@@ -1,13 +1,20 @@
 /** Describes how adding, removing or replacing a proxy affects clients. */
+import { listAllowedNamespaces } from "../../api/kinds/allowedNamespaces";
+import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
+import type { MySQLUser } from "../../api/kinds/mysqluser";
 import { resourceNames } from "../../api/kinds/names";
 import { createAdvice, createPlanEntry, rejectField, type ValidationProblem } from "../../api/kinds/problem";
 import { hasProxy } from "../../api/plan/services";
 import type { SpecChange } from "../../api/plan/state";
+import { listResourcesForCluster } from "../common/cluster";
+import type { AdmissionReader } from "../common/reader";
+import { restrictsRemoteHosts } from "../mysqluser/account";
 import { describePlacementChange, validateProxyPlacement } from "./proxyPlacement";
-import type { ClusterAdmissionChange } from "./rule";
+import type { ClusterAdmissionChange, ClusterAdmissionFacts } from "./rule";
 
 export const validateProxy = (change: ClusterAdmissionChange): ValidationProblem[] => [
   ...rejectUnusedCheck(change),
+  ...rejectUsersWithHosts(change),
   ...validateProxyPlacement(change),
 ];
 
@@ -15,6 +22,31 @@ export const describeProxyChange = (clusterName: string, specs: SpecChange): Val
   ...describeTypeChange(clusterName, specs),
   ...describePlacementChange(clusterName, specs),
 ];
+
+/** A new cluster has no accounts yet, and the controller creates none that its proxy would expose. */
+export async function readUsersWithHosts(
+  next: MySQLCluster,
+  previous: MySQLCluster | undefined,
+  reader: AdmissionReader,
+): Promise<Pick<ClusterAdmissionFacts, "usersWithHosts">> {
+  if (!previous || hasProxy(previous.spec) || !hasProxy(next.spec)) return {};
+  const where = { namespaces: listAllowedNamespaces(next), reader };
+  const { items } = await listResourcesForCluster<MySQLUser>("MySQLUser", next.metadata, where);
+  const users = items.filter(restrictsRemoteHosts);
+  return { usersWithHosts: users.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`) };
+}
+
+function rejectUsersWithHosts({ next, facts }: ClusterAdmissionChange): ValidationProblem[] {
+  const [first, ...others] = facts.usersWithHosts ?? [];
+  if (first === undefined) return [];
+  const users = `MySQLUser ${first}${others.length > 0 ? ` and ${others.length} more` : ""}`;
+  return [
+    rejectField(["spec", "proxy", "type"], `would hide the clients' addresses from spec.hosts of ${users}`, {
+      got: next.spec.proxy?.type,
+      remedy: "Remove those hosts, and set spec.networkPolicy.clients instead.",
+    }),
+  ];
+}
 
 function rejectUnusedCheck({ next }: ClusterAdmissionChange): ValidationProblem[] {
   const { type, check } = next.spec.proxy ?? {};
@@ -59,7 +91,7 @@ function describeTypeChange(clusterName: string, { before, after }: SpecChange):
     ),
     createAdvice(
       path,
-      "MySQL sees the proxy's address as the client host, so accounts limited to other hosts cannot log in.",
+      "MySQL sees the proxy's address, so an account with a host, made with SQL, admits all of its clients or none.",
     ),
     ...accounts,
   ];

@@ -35,6 +35,8 @@ export interface ClusterAdmissionFacts {
   readonly sourceCluster?: ReferencedCluster;
   /** For a new cluster, the data volumes that already have its name. */
   readonly retainedClaims?: readonly DataClaim[];
+  /** If a proxy is added: the MySQLUsers that admit only some hosts, as "namespace/name". */
+  readonly usersWithHosts?: readonly string[];
   /** The time of the request. */
   readonly now?: Date;
   readonly isDryRun?: boolean;

@@ -1,18 +1,30 @@
 import { expect, test } from "vitest";
 import type { MySQLUser } from "../../api/kinds/mysqluser";
 import { formatValidationProblem } from "../../api/kinds/problem";
-import { rejectCertificateBehindGateway } from "./account";
+import type { AdmissionReader } from "../common/reader";
+import {
+  readTakenGatewayService,
+  rejectCertificateBehindGateway,
+  rejectTakenGatewayService,
+} from "./account";
 import { validateUser } from "./admission";
 
 test.each([
-  { type: "haproxy", hosts: ["10.1.%"], warnings: 1 },
-  { type: "haproxy", hosts: ["10.1.%", "%"], warnings: 0 },
-  { type: "none", hosts: ["10.1.%"], warnings: 0 },
-])("hosts $hosts with proxy type $type cause $warnings warnings", ({ type, hosts, warnings }) => {
-  const user = { metadata: { name: "api", namespace: "retail" }, spec: { cluster: "shop", hosts } };
+  { type: "haproxy", spec: { hosts: ["10.1.%"] }, isRejected: true },
+  { type: "router", spec: { hosts: ["localhost", "10.1.2.3"] }, isRejected: true },
+  { type: "proxysql", spec: { hosts: ["10.0.0.0/8"] }, isRejected: true },
+  { type: "haproxy", spec: {}, isRejected: false },
+  { type: "haproxy", spec: { hosts: ["10.1.%", "%"] }, isRejected: false },
+  { type: "haproxy", spec: { hosts: ["localhost"] }, isRejected: false },
+  { type: "haproxy", spec: { hosts: ["10.1.%"], locked: true }, isRejected: false },
+  { type: "haproxy", spec: { hosts: ["10.1.%"], ensure: "absent" }, isRejected: false },
+  { type: "none", spec: { hosts: ["10.1.%"] }, isRejected: false },
+])("$spec with proxy type $type is rejected: $isRejected", ({ type, spec, isRejected }) => {
+  const user = { metadata: { name: "api", namespace: "retail" }, spec: { cluster: "shop", ...spec } };
   const cluster = { metadata: { name: "shop", namespace: "retail" }, spec: { proxy: { type } } };
-  const problems = validateUser(user as unknown as MySQLUser, cluster, []);
-  expect(problems.filter(({ path }) => path[1] === "hosts")).toHaveLength(warnings);
+  const problems = validateUser(user as unknown as MySQLUser, cluster, []).map(formatValidationProblem);
+  const rule = "spec.hosts: cannot be enforced, because the cluster's proxy hides the clients' addresses";
+  expect(problems).toEqual(isRejected ? [expect.stringContaining(rule)] : []);
 });
 
 test.each([
@@ -27,4 +39,25 @@ test.each([
   const message =
     "spec.require: the binlog Service cannot forward client certificates; got x509. Set require: ssl, or binlogAccess: direct.";
   expect(problems.map(formatValidationProblem)).toEqual(isRejected ? [message] : []);
+});
+
+test.each([
+  { labels: { app: "web" }, binlogAccess: undefined, isRejected: true },
+  { labels: { "porpoise.dev/cluster": "shop-binlog" }, binlogAccess: undefined, isRejected: true },
+  { labels: { "porpoise.dev/cluster": "shop" }, binlogAccess: undefined, isRejected: false },
+  { labels: { app: "web" }, binlogAccess: "direct", isRejected: false },
+  { labels: undefined, binlogAccess: undefined, isRejected: false },
+])("a cdc account with $binlogAccess and a Service with $labels is rejected: $isRejected", async (one) => {
+  const { labels, binlogAccess, isRejected } = one;
+  const user = {
+    spec: { cluster: "shop", binlogAccess, grants: [{ scope: "*.*", preset: "cdc" }] },
+  } as MySQLUser;
+  const cluster = { metadata: { name: "shop", namespace: "retail" }, spec: {} };
+  const reader = {
+    get: async () => (labels ? { metadata: { labels } } : null),
+  } as unknown as AdmissionReader;
+  const takenService = await readTakenGatewayService(user, cluster, reader);
+  const problems = rejectTakenGatewayService(user, { cluster, takenService }).map(formatValidationProblem);
+  const rule = "spec.grants: need the binlog Service, whose name belongs to something else; got shop-binlog";
+  expect(problems).toEqual(isRejected ? [expect.stringContaining(rule)] : []);
 });

@@ -1,12 +1,16 @@
 import { MySQLUserDefaults } from "../../api/generated/mysqluser";
 import { findAccessDenial } from "../../api/kinds/access";
 import { getAccountName, listGrants, type MySQLUser } from "../../api/kinds/mysqluser";
+import { LABEL } from "../../api/kinds/labels";
+import type { KubernetesMetadata } from "../../api/kinds/metadata";
+import { resourceNames } from "../../api/kinds/names";
 import { createAdvice, rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
 import { isReservedAccount } from "../../api/kinds/reservedNames";
 import { mayReadBinlog } from "../../api/plan/privileges";
 import { canRunBinlogGateway } from "../../api/plan/services";
 import type { AdmissionChange } from "../common/admission";
 import { validateSingleOwner } from "../common/owner";
+import type { AdmissionReader } from "../common/reader";
 import type { UserAdmissionFacts } from "./facts";
 
 /** Rejects system accounts. The schema checks this first, and the controller repeats it through this rule. */
@@ -48,15 +52,64 @@ export function validateAccountOwnership({
   });
 }
 
-export function warnHostsBehindProxy({
-  next,
-  facts,
-}: AdmissionChange<MySQLUser, UserAdmissionFacts>): ValidationProblem[] {
-  const hosts: readonly string[] = next.spec.hosts ?? MySQLUserDefaults.hosts;
-  if ((facts.cluster?.spec?.proxy?.type ?? "none") === "none" || hosts.includes("%")) return [];
-  const message =
-    "through the cluster's proxy, MySQL sees the proxy pod's address, so logins fail (error 1045) unless hosts includes the pod network. Restrict clients with the cluster's networkPolicy instead.";
-  return [createAdvice(["spec", "hosts"], message)];
+/**
+ * Whether the account admits only some remote clients. MySQL sees a proxy's address for all of them, so a host that
+ * matches the proxy would admit everyone, and a proxy pod can get any address of the pod network.
+ */
+export function restrictsRemoteHosts({ spec }: Pick<MySQLUser, "spec">): boolean {
+  const hosts: readonly string[] = spec.hosts ?? MySQLUserDefaults.hosts;
+  const canLogIn = spec.ensure !== "absent" && spec.locked !== true;
+  return canLogIn && !hosts.includes("%") && !hosts.every((host) => LOCAL_HOST.test(host));
+}
+
+const LOCAL_HOST = /^(localhost|127\.0\.0\.1|::1)$/i;
+
+export function rejectHostsBehindProxy(
+  user: MySQLUser,
+  cluster: UserAdmissionFacts["cluster"],
+): ValidationProblem[] {
+  if ((cluster?.spec?.proxy?.type ?? "none") === "none" || !restrictsRemoteHosts(user)) return [];
+  return [
+    rejectField(
+      ["spec", "hosts"],
+      "cannot be enforced, because the cluster's proxy hides the clients' addresses",
+      {
+        got: user.spec.hosts?.join(", "),
+        remedy: "Remove hosts and set the cluster's networkPolicy.clients, or remove the proxy.",
+      },
+    ),
+  ];
+}
+
+const usesGateway = (spec: MySQLUser["spec"], cluster: UserAdmissionFacts["cluster"]): boolean =>
+  spec.binlogAccess !== "direct" &&
+  cluster?.spec !== undefined &&
+  canRunBinlogGateway(cluster.spec) &&
+  mayReadBinlog(listGrants(spec));
+
+export async function readTakenGatewayService(
+  { spec }: MySQLUser,
+  cluster: UserAdmissionFacts["cluster"],
+  reader: AdmissionReader,
+): Promise<string | undefined> {
+  if (!cluster || !usesGateway(spec, cluster)) return undefined;
+  const { name, namespace } = cluster.metadata;
+  const service = resourceNames.binlog(name);
+  const found = await reader.get<{ readonly metadata: KubernetesMetadata }>("Service", namespace, service);
+  return found && found.metadata.labels?.[LABEL.cluster] !== name ? service : undefined;
+}
+
+export function rejectTakenGatewayService(
+  { spec }: MySQLUser,
+  { cluster, takenService }: UserAdmissionFacts,
+): ValidationProblem[] {
+  if (takenService === undefined || spec.ensure === "absent" || !usesGateway(spec, cluster)) return [];
+  return [
+    rejectField(["spec", "grants"], "need the binlog Service, whose name belongs to something else", {
+      got: takenService,
+      remedy: "Delete that Service, or set binlogAccess: direct.",
+    }),
+  ];
 }
 
 /** MySQL checks the client's own login, and the gateway does not have the key of the client's certificate. */
@@ -64,8 +117,7 @@ export function rejectCertificateBehindGateway(
   { spec }: MySQLUser,
   cluster: UserAdmissionFacts["cluster"],
 ): ValidationProblem[] {
-  const usesGateway = spec.binlogAccess !== "direct" && cluster?.spec && canRunBinlogGateway(cluster.spec);
-  if (spec.require !== "x509" || !usesGateway || !mayReadBinlog(listGrants(spec))) return [];
+  if (spec.require !== "x509" || !usesGateway(spec, cluster)) return [];
   return [
     rejectField(["spec", "require"], "the binlog Service cannot forward client certificates", {
       got: "x509",
@@ -78,7 +130,7 @@ export function rejectCertificateBehindGateway(
 export function warnUnintendedAccess({ spec }: MySQLUser): ValidationProblem[] {
   const { hosts = MySQLUserDefaults.hosts, limits = {} } = spec;
   const advice = [
-    hosts.every((host) => /^(localhost|127\.0\.0\.1|::1)$/i.test(host)) &&
+    hosts.every((host) => LOCAL_HOST.test(host)) &&
       createAdvice(
         ["spec", "hosts"],
         "this account can log in only from inside the MySQL pods. For an application, add % or its network to hosts.",

@@ -14,10 +14,12 @@ import { createCrossNamespaceRule } from "../common/crossNamespace";
 import { findNewProblems } from "../common/newProblems";
 import {
   hasCreatedAccount,
+  readTakenGatewayService,
   rejectCertificateBehindGateway,
+  rejectHostsBehindProxy,
   rejectReservedAccountNames,
+  rejectTakenGatewayService,
   validateAccountOwnership,
-  warnHostsBehindProxy,
   warnUnintendedAccess,
 } from "./account";
 import type { UserAdmissionFacts } from "./facts";
@@ -34,7 +36,7 @@ export const USER_ADMISSION_RULES: readonly AdmissionRule<MySQLUser, UserAdmissi
   validateGrants,
   createCrossNamespaceRule(listPrivilegedUserRequests, hasCreatedAccount),
   warnMissingCluster,
-  warnHostsBehindProxy,
+  (change) => findNewProblems((user) => rejectHostsBehindProxy(user, change.facts.cluster), change),
 ];
 
 /** The controller calls this to validate again. `others` are older resources with the same account name. */
@@ -60,6 +62,7 @@ export const userAdmission = createAdmissionHandlers(
       ...USER_ADMISSION_RULES,
       (change) =>
         findNewProblems((user) => rejectCertificateBehindGateway(user, change.facts.cluster), change),
+      (change) => findNewProblems((user) => rejectTakenGatewayService(user, change.facts), change),
       (change) => findNewProblems(warnUnintendedAccess, change),
       adviseOnGrants,
       (change) => findNewProblems(({ spec }) => warnUnmatchableHosts(spec, change.facts.cluster), change),
@@ -67,7 +70,11 @@ export const userAdmission = createAdmissionHandlers(
     ],
     readFacts: async ({ next }, reader) => {
       const cluster = await readReferencedCluster(next, reader);
-      return { cluster, siblings: (await listSiblingResources(next, cluster, reader)).items };
+      const [{ items: siblings }, takenService] = await Promise.all([
+        listSiblingResources(next, cluster, reader),
+        readTakenGatewayService(next, cluster, reader),
+      ]);
+      return { cluster, siblings, takenService };
     },
     reviewDeletion: async (user) => describeUserDeletion(user),
   }),

@@ -144,4 +144,29 @@ export const ACCOUNT_REJECTION_ROWS: readonly AdmissionDocRow[] = [
     expectedMessage:
       "spec.require: the binlog Service cannot forward client certificates; got x509. Set require: ssl, or binlogAccess: direct.",
   },
+  {
+    description: "an account that uses the binlog Service, while another Service has that name",
+    existing: [
+      clusterFixture({}, { name: "streamed" }),
+      { kind: "Service", name: "streamed-binlog", spec: { clusterIP: "None" } },
+    ],
+    create: resourceFixture("MySQLUser", { cluster: "streamed", grants: [{ scope: "*.*", preset: "cdc" }] }),
+    expectedMessage:
+      "spec.grants: need the binlog Service, whose name belongs to something else; got streamed-binlog. Delete that Service, or set binlogAccess: direct.",
+  },
+  {
+    description: "restricted hosts in a cluster with a [proxy](proxies.md#client-addresses)",
+    existing: [clusterFixture({ proxy: { type: "haproxy" } }, { name: "proxied" })],
+    create: resourceFixture("MySQLUser", { cluster: "proxied", hosts: ["10.1.%"] }),
+    expectedMessage:
+      "spec.hosts: cannot be enforced, because the cluster's proxy hides the clients' addresses; got 10.1.%. Remove hosts and set the cluster's networkPolicy.clients, or remove the proxy.",
+  },
+  {
+    description: "adding a proxy while a MySQLUser has restricted hosts",
+    namespace: "restricted",
+    existing: [clusterFixture(), resourceFixture("MySQLUser", { hosts: ["10.1.%"] }, "back-office")],
+    patch: { spec: { proxy: { type: "haproxy" } } },
+    expectedMessage:
+      "spec.proxy.type: would hide the clients' addresses from spec.hosts of MySQLUser restricted/back-office; got haproxy. Remove those hosts, and set spec.networkPolicy.clients instead.",
+  },
 ];

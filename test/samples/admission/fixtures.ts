@@ -119,13 +119,14 @@ const ROOTS: Readonly<Record<string, string>> = { StorageClass: "/apis/storage.k
 
 /** Returns the API path of the fixture's collection, or of one object if `name` is given. */
 export function buildFixtureApiPath({ kind }: ResourceFixture, namespace: string, name?: string): string {
-  const root = ROOTS[kind] ?? `/apis/${API_VERSION}/namespaces/${namespace}/${kind.toLowerCase()}s`;
+  const group = kind === "Service" ? "/api/v1" : `/apis/${API_VERSION}`;
+  const root = ROOTS[kind] ?? `${group}/namespaces/${namespace}/${kind.toLowerCase()}s`;
   return name === undefined ? root : `${root}/${name}`;
 }
 
 export function buildFixtureManifest(fixture: ResourceFixture): object {
   const { kind, name, spec, annotations, topLevelFields } = fixture;
-  const apiVersion = kind === "StorageClass" ? "storage.k8s.io/v1" : API_VERSION;
+  const apiVersion = kind === "StorageClass" ? "storage.k8s.io/v1" : kind === "Service" ? "v1" : API_VERSION;
   return {
     apiVersion,
     kind,
