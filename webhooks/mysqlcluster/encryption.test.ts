@@ -26,7 +26,11 @@ test("rejects options that would disable encryption", () => {
 });
 
 test("an existing cluster stays editable with settings that its pods now ignore", () => {
-  const spec = { encryption: { ...encryption, binlog: false }, config: { tmpdir: "/data/tmp" } };
+  const spec = {
+    encryption: { ...encryption, binlog: false },
+    config: { tmpdir: "/data/tmp" },
+    backup: { unencrypted: true },
+  };
   const listErrors = (previous?: MySQLCluster) =>
     reviewClusterChange(build({ ...spec, instances: 5 }), previous)
       .filter(({ severity }) => severity === "error")
@@ -34,6 +38,7 @@ test("an existing cluster stays editable with settings that its pods now ignore"
   expect(listErrors()).toEqual([
     "spec.encryption.binlog: would store every changed row in plain text; got false. Remove it.",
     "spec.config.tmpdir: could write rows to disk in plain text despite spec.encryption. Remove it.",
+    "spec.backup.unencrypted: would store the rows of an encrypted cluster in plain text; got true. Remove it.",
   ]);
   expect(listErrors(build(spec))).toEqual([]);
 });

@@ -54,6 +54,13 @@ export function rejectPlainFileOptions({ spec }: MySQLCluster): ValidationProble
     );
 }
 
+/** An existing cluster keeps working with this field, because its pods encrypt the store regardless. */
+export function rejectPlainStore({ spec }: MySQLCluster): ValidationProblem[] {
+  if (spec.encryption === undefined || spec.backup?.unencrypted !== true) return [];
+  const problem = "would store the rows of an encrypted cluster in plain text";
+  return [rejectField(["spec", "backup", "unencrypted"], problem, { got: true, remedy: "Remove it." })];
+}
+
 /** The field is immutable, so an existing cluster keeps it. Its pods ignore the value. */
 export function rejectPlainBinlogs({ next, previous }: ClusterAdmissionChange): ValidationProblem[] {
   if (previous !== undefined || next.spec.encryption?.binlog !== false) return [];

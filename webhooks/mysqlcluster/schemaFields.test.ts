@@ -166,7 +166,7 @@ const FIELD_READERS: Readonly<Record<string, readonly [file: string, word: strin
   "encryption.binlog": ["capabilities/scaling/instances/encryption.ts", "binlog"],
   "backup.encryption": ["capabilities/backup/jobs/jobs.ts", "encryption"],
   "backup.parallel": ["capabilities/backup/backups/start.ts", "parallel"],
-  "backup.unencrypted": ["capabilities/backup/jobs/encryption.ts", "unencrypted"],
+  "backup.unencrypted": ["webhooks/mysqlcluster/encryption.ts", "unencrypted"],
   "backup.rateLimit": ["capabilities/backup/backups/start.ts", "rateLimit"],
   "backup.snapshotClass": ["capabilities/backup/backups/start.ts", "snapshotClass"],
   "backup.scratch.size": ["capabilities/backup/jobs/scratch.ts", "scratch?.size"],

@@ -16,6 +16,7 @@ import {
   rejectEncryptedSource,
   rejectPlainBinlogs,
   rejectPlainFileOptions,
+  rejectPlainStore,
   warnEncryptionKeyLoss,
   validateEncryptionOptions,
 } from "./encryption";
@@ -135,6 +136,7 @@ const WEBHOOK_ONLY_RULES: readonly ClusterAdmissionRule[] = [
   rejectEncryptedSource,
   rejectPlainBinlogs,
   (change) => findNewProblems(rejectPlainFileOptions, change),
+  (change) => findNewProblems(rejectPlainStore, change),
   (change) => findNewProblems(validateAddresses, change),
   (change) => findNewProblems(validateArchiveRetention, change),
 ];

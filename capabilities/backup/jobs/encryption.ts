@@ -6,13 +6,10 @@ import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import type { BackupJobConfig, KeyringConfig, KeyringKeySource } from "../../../api/wire/backups";
 import { POD_PATHS, type KeyReference } from "../../../api/wire/paths";
 import { resourceNames } from "../../../api/kinds/names";
+import { canonicaliseQuantity, parseQuantity } from "../../../api/kinds/quantity";
 import { maskKeyFingerprint } from "../../../lib/keyring/sealed";
-import {
-  KEYRING_MEMORY_VOLUME,
-  buildKeyringSecretVolumes,
-  toKeyReference,
-} from "../../core/cluster/pods/keyring";
-import type { PodVolumes } from "../../core/cluster/pods/volumes";
+import { buildKeyringSecretVolumes, toKeyReference } from "../../core/cluster/pods/keyring";
+import { mountWritable, type PodVolumes } from "../../core/cluster/pods/volumes";
 import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
 import type { ReconcileContext } from "../../core/reconciler/context";
 
@@ -25,7 +22,7 @@ interface JobParts {
 
 /** Returns the keyring's key if the backup key is derived from it (ADR 0158). */
 export const selectKeyringForBackups = ({ encryption, backup }: MySQLClusterSpec) =>
-  backup?.encryption || backup?.unencrypted ? undefined : encryption?.keyring;
+  backup?.encryption ? undefined : encryption?.keyring;
 
 /** Returns the Secret or file on which the encryption of the store depends, if it is encrypted. */
 export const selectBackupKeySpec = (spec: MySQLClusterSpec) =>
@@ -36,14 +33,27 @@ export function locateKeyringKey(reference: KeyReference, folder: string): Keyri
   return "file" in reference ? reference : { ...reference, secret: folder };
 }
 
-export function buildJobKeyringSettings(encryption: MySQLClusterSpec["encryption"]): JobParts {
+/** mysqld's buffer pool takes up to half of the Job's memory, and its temporary files a quarter. */
+const TEMPORARY_MEMORY_SHARE = 1 / 4;
+
+/** The keyring's volume also holds the temporary files (workloads/job/plainFiles.ts). */
+function buildMemoryVolume(memoryLimit: string | undefined): PodVolumes {
+  const bytes = memoryLimit && TEMPORARY_MEMORY_SHARE * parseQuantity(memoryLimit);
+  const size = bytes && { sizeLimit: canonicaliseQuantity(`${Math.floor(bytes / 2 ** 20)}Mi`) };
+  return mountWritable({ name: "keyring", emptyDir: { medium: "Memory", ...size } }, POD_PATHS.keyring);
+}
+
+export function buildJobKeyringSettings(
+  encryption: MySQLClusterSpec["encryption"],
+  memoryLimit: string | undefined,
+): JobParts {
   if (encryption === undefined) return { config: {}, secrets: [], memoryVolumes: [] };
   const reference = toKeyReference(encryption.keyring);
   const source = locateKeyringKey(reference, POD_PATHS.keyringSecret);
   return {
     config: { encryption: { ...source, folder: POD_PATHS.keyring } },
     secrets: buildKeyringSecretVolumes(reference),
-    memoryVolumes: [KEYRING_MEMORY_VOLUME],
+    memoryVolumes: [buildMemoryVolume(memoryLimit)],
   };
 }
 

@@ -190,11 +190,12 @@ export function buildMysqldJob(input: BackupJobInput, engine: MysqldJobOptions):
   const { affinity, pod }: JobPlacement = memberPlacement ?? buildBackupPodOptions(cluster);
   // Swapping databases reads no data, and must not depend on a key provider.
   const encryption = input.command === JOB_COMMAND.swapDatabases ? undefined : cluster.spec.encryption;
-  const keyring = buildJobKeyringSettings(encryption);
+  const configuredResources = applyConfiguredMemoryLimit(resources, cluster);
+  const keyring = buildJobKeyringSettings(encryption, configuredResources.limits?.["memory"]);
   const backupKey = "key" in input.config ? selectBackupKeySpec(cluster.spec) : undefined;
   const provider = selectKeyProvider(cluster.spec, [encryption?.keyring, backupKey]);
   const inputWithKeyring = { ...input, config: { ...input.config, ...keyring.config } };
-  const programContainer = buildBaseContainer(input, applyConfiguredMemoryLimit(resources, cluster));
+  const programContainer = buildBaseContainer(input, configuredResources);
   const { terminationGracePeriodSeconds: graceSeconds } = pod ?? {};
   return buildJob(inputWithKeyring, settings, {
     ...(graceSeconds !== undefined && { graceSeconds }),

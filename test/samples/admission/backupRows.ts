@@ -36,6 +36,12 @@ export const BACKUP_REJECTION_ROWS: readonly AdmissionDocRow[] = [
       "spec.config.tmpdir: could write rows to disk in plain text despite spec.encryption. Remove it.",
   },
   {
+    description: "unencrypted backups of an encrypted cluster",
+    create: clusterFixture({ encryption: { keyring: { secretName: "key" } }, backup: { unencrypted: true } }),
+    expectedMessage:
+      "spec.backup.unencrypted: would store the rows of an encrypted cluster in plain text; got true. Remove it.",
+  },
+  {
     description: "unencrypted binary logs in a new encrypted cluster",
     create: clusterFixture({ encryption: { keyring: { secretName: "key" }, binlog: false } }),
     expectedMessage:

@@ -66,7 +66,7 @@ function buildPods(spec: MySQLClusterSpec) {
         cluster,
         settings,
         memberPlacement,
-        resources: {},
+        resources: { limits: { memory: "2Gi" } },
         dataVolume: { name: "scratch" },
         dataPath: "/scratch",
         secrets: mountBackupEncryptionKey(cluster),
@@ -142,8 +142,18 @@ test.each(STORE_USERS)("the %s pod of an encrypted cluster derives its backup ke
   expect(withFile.spec?.initContainers?.at(-1)?.name).toBe("provider");
 
   const readWith = (backup: object) => readBackupKeySource(buildPods({ encryption, backup })[name]);
-  expect(readWith({ unencrypted: true })).toBeUndefined();
+  expect(readWith({ unencrypted: true })).toEqual(readWith({}));
+  expect(readWith({})).toBeDefined();
   expect(readWith({ ...SECRETS.backup, unencrypted: true })).toBe("/etc/porpoise/key/key");
+});
+
+test("a Job of an encrypted cluster may fill a quarter of its memory with temporary files", () => {
+  const backup = { job: { memoryLimit: "8Gi" } };
+  const { restore } = buildPods({ encryption: SECRETS.encryption, backup });
+  expect(restore.spec?.volumes).toContainEqual({
+    name: "keyring",
+    emptyDir: { medium: "Memory", sizeLimit: "2Gi" },
+  });
 });
 
 test("moving the keyring's key to a file restarts the instances, but not the witness", () => {
