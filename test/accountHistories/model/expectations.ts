@@ -135,9 +135,14 @@ export function withdrawsAnything(before: State, after: State, name: string): bo
   const listHeld = (state: State): string[] =>
     findByName(state.users, name).accounts.flatMap((account) =>
       withRoles(state, account).flatMap((one) =>
-        ["USAGE", ...one.rights, ...one.optionalRights, ...one.roles].map(
-          (right) => `${account.host}, ${one.user}: ${right}`,
-        ),
+        // A right that becomes optional may be lost.
+        [
+          "USAGE",
+          ...one.rights,
+          ...one.rights.map((right) => `certain ${right}`),
+          ...one.optionalRights,
+          ...one.roles,
+        ].map((right) => `${account.host}, ${one.user}: ${right}`),
       ),
     );
   const [was, is] = [findByName(before.users, name), findByName(after.users, name)];
