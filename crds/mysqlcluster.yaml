@@ -855,7 +855,8 @@ spec:
                           default: 10s
                           description: >-
                             Maximum age of the data that the read Services return. The clients of a replica that
-                            exceeds it are moved to a fresher member, if their Service has one.
+                            exceeds it are moved to a fresh member, or refused if there is none. Set a large value to
+                            accept stale reads.
                           x-kubernetes-validations:
                             - rule: "type(self) == string && self.matches('^([0-9]{1,6} ?(ms|s|m|h|d) ?)+$') && !self.startsWith('0')"
                               messageExpression: >-
@@ -3761,6 +3762,10 @@ spec:
                         type: string
                         maxLength: 16
                         description: MySQL series that it last reported. Absent if it has never connected.
+                      absentSince:
+                        type: string
+                        format: date-time
+                        description: Time at which it disconnected. Binary logs are kept for it for one expiry period from then.
                       applied:
                         type: object
                         description: Its last reported position. Later binary logs are not purged to free space.

@@ -44,7 +44,11 @@ export async function buildMemberMysqlOptions(
   const getPort = (member: string): number => peers.mysqldPort(getInstanceName(member)) ?? env.mysqlPort;
   const getIntendedRole = (instance: string) =>
     intents.current()?.members.find(({ name }) => name === instance)?.role;
-  const positions = new MemberPositionTracker(env.instance, (name) => fetchPeerStatus(peers, name));
+  const positions = new MemberPositionTracker(
+    env.instance,
+    (name) => fetchPeerStatus(peers, name),
+    () => performance.now(),
+  );
   return {
     memberId: store.durable.memberId,
     cluster: `${env.cluster} -n ${env.namespace}`,
@@ -98,7 +102,7 @@ export async function buildMemberMysqlOptions(
     },
     getSuspectPages: () => intents.current()?.suspectPages,
     getLimits: () => intents.current(),
-    readMemberPositions: () => positions.read(intents.current()),
+    readConsumerPositions: (own) => positions.read(own, intents.current()),
     readReplicationBlocker,
     hostState: store,
     holdClients,

@@ -98,6 +98,7 @@ export function buildMemberStatus(input: MemberStatusInput): MemberStatus {
     discarded: history.discarded,
     disk: input.disk,
     binlogsKeptFor: snapshot.binlogsKeptFor,
+    externalReaders: snapshot.externalReaders,
     diskProbe: snapshot.diskProbe,
     writeProbe: snapshot.writeProbe,
     load: snapshot.load,

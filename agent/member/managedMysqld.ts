@@ -16,6 +16,7 @@ import { createDiskIo } from "./health/diskIo";
 import { DISK_PROBE_INTERVAL_MS, DiskProbe } from "./health/diskProbe";
 import { MemberLoadSampler } from "./health/load";
 import { BinlogPurger } from "../mysqld/storage/binlogLimit";
+import { observeExternalReaders } from "../mysqld/storage/externalReaders";
 import { watchMysqldCertificates } from "../mysqld/credentials/certificate";
 import { buildCloneStatus } from "../mysqld/storage/cloneProgress";
 import { EventSchedulerManager } from "../mysqld/clients/eventScheduler";
@@ -91,6 +92,7 @@ export abstract class ManagedMysqld implements MemberMysqld {
     log: (text, fields) => this.options.log(text, fields),
   });
   private replicaClusters: MysqldSnapshot["replicaClusters"];
+  private externalReaders: MysqldSnapshot["externalReaders"];
   private stopped = false;
   /** When the pod will be killed, in monotonic milliseconds. Undefined unless it is terminating. */
   private shutdownDeadline: number | undefined;
@@ -147,7 +149,10 @@ export abstract class ManagedMysqld implements MemberMysqld {
     restartWhenLockedOut(this.server, () => this.openTerm() !== undefined);
     limitTemporaryFiles(this.server);
     this.memory = watchMysqldMemory(this.server);
-    this.binlogPurger = new BinlogPurger(this.server, isResponsive);
+    this.binlogPurger = new BinlogPurger(this.server, isResponsive, () => ({
+      isPrimary: this.openTerm() !== undefined,
+      readers: this.externalReaders,
+    }));
     const diskIo = createDiskIo(join(dirname(options.paths.datadir), "disk-probe"));
     this.diskProbe = new DiskProbe(diskIo, () => performance.now(), options.log);
     pollOnSharedTimer(
@@ -161,6 +166,7 @@ export abstract class ManagedMysqld implements MemberMysqld {
     );
     pollOnSharedTimer(() => this.pollWithdrawals(), WITHDRAWAL_POLL_INTERVAL_MS);
     pollOnSharedTimer(() => void this.pollReplicaClusters(), ANNOUNCEMENT_POLL_INTERVAL_MS);
+    pollOnSharedTimer(() => void this.pollExternalReaders(), ANNOUNCEMENT_POLL_INTERVAL_MS);
     const { keyring, limits } = this.server;
     if (keyring) setInterval(() => void keyring.resealIfKeyChanged(), limits.secretPollMs).unref();
     if (keyring) watchTablespaceEncryption(this.server, isResponsive);
@@ -258,6 +264,7 @@ export abstract class ManagedMysqld implements MemberMysqld {
       lockedAccounts: this.listLockedCopies(),
       unusedBinlogUsers: this.binlogReaders.unusedUsers,
       replicaClusters: this.replicaClusters,
+      externalReaders: this.externalReaders,
     };
   }
 
@@ -302,6 +309,16 @@ export abstract class ManagedMysqld implements MemberMysqld {
       readReplicaClusterAnnouncements(this.server.session("binlogReaders"), await this.listOwnUsers());
     const found = this.openTerm() === undefined ? [] : await read().catch(() => []);
     this.replicaClusters = found.length === 0 ? undefined : found;
+  }
+
+  /** After a failed poll, every member keeps the last position as it does for a reader that has disconnected. */
+  private async pollExternalReaders(): Promise<void> {
+    const observe = async () =>
+      observeExternalReaders(this.server.session("binlogReaders"), {
+        datadir: this.options.paths.datadir,
+        ownUsers: await this.listOwnUsers(),
+      });
+    this.externalReaders = this.openTerm() === undefined ? undefined : await observe().catch(() => undefined);
   }
 
   setRootAccess({ remote }: { readonly remote: boolean }): void {

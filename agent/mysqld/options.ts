@@ -12,6 +12,7 @@ import type { RootBlocker } from "../../api/wire/sessions";
 import type { MemberId } from "../topology/member";
 import type { HostBootRecord } from "../store/record";
 import type { MemberEncryptionConfig } from "../../lib/keyring/manager";
+import type { ConsumerPositions, ReaderReport } from "./storage/memberPositions";
 
 export interface MysqlCredentials {
   readonly username: string;
@@ -159,7 +160,7 @@ export interface ManagedMysqldOptions {
   getSuspectPages?(): Readonly<Record<string, SuspectPage>> | undefined;
   getLimits?(): Pick<ClusterIntent, "binlogLimit" | "earlyPurge" | "maxPoolBytes"> | undefined;
   /** Returns the transactions that each other member is known to have, by instance name. Never rejects. */
-  readMemberPositions?(): Promise<Readonly<Record<string, GtidText>>>;
+  readConsumerPositions?(own: ReaderReport): Promise<ConsumerPositions>;
   readonly hostState: HostStateStore;
   readonly limits?: Partial<MysqldLimits>;
   log(text: string, fields?: Readonly<Record<string, unknown>>): void;

@@ -38,6 +38,8 @@ export interface MysqldSnapshot {
   /** Whether this primary rejects client writes. Undefined unless the member is open as primary. */
   readonly refusesWrites?: boolean | undefined;
   readonly offline?: boolean;
+  /** On the leader of a multi-primary group, which has no `lagMs`: how far it is behind the other writers. */
+  readonly writerLagMs?: number;
   /** Set on the primary of a cluster that is paired with another for disaster recovery. */
   readonly site?: SiteReplicationStatus | undefined;
   /** A message that is set while a connection limit is reached. */
@@ -46,6 +48,7 @@ export interface MysqldSnapshot {
   readonly dirtyBytes?: number;
   readonly bufferPoolBytes?: number;
   readonly binlogsKeptFor?: string;
+  readonly externalReaders?: MemberStatus["externalReaders"];
   readonly options?: DynamicOptionsStatus;
   readonly keyring?: KeyringStatus;
   readonly startupFailure?: string;

@@ -241,7 +241,7 @@ export interface MySQLClusterSpecServicesReplicas {
   readonly ipFamilyPolicy?: "SingleStack" | "PreferDualStack" | "RequireDualStack";
   /** IP families of the Service: IPv4, IPv6 or both. The first entry is immutable. If unset, Kubernetes chooses. */
   readonly ipFamilies?: readonly ("IPv4" | "IPv6")[];
-  /** Maximum age of the data that the read Services return. The clients of a replica that exceeds it are moved to a fresher member, if their Service has one. Default: "10s". */
+  /** Maximum age of the data that the read Services return. The clients of a replica that exceeds it are moved to a fresh member, or refused if there is none. Set a large value to accept stale reads. Default: "10s". */
   readonly maxLag?: number | string;
   /** Whether the primary also serves reads. With fallback it does so only when no replica is available. Default: "fallback". */
   readonly usePrimary?: "never" | "fallback" | "always";
@@ -1873,6 +1873,8 @@ export interface MySQLClusterStatusRemoteReplicaClustersItem {
   readonly name?: string;
   /** MySQL series that it last reported. Absent if it has never connected. */
   readonly series?: string;
+  /** Time at which it disconnected. Binary logs are kept for it for one expiry period from then. */
+  readonly absentSince?: string;
   /** Its last reported position. Later binary logs are not purged to free space. */
   readonly applied?: MySQLClusterStatusRemoteReplicaClustersItemApplied;
 }

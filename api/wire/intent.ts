@@ -89,6 +89,8 @@ const EARLY_PURGE = objectSchema({
   archived: maybe(gtidSetSchema),
   /** The transactions that each replica cluster has, by a name for messages. */
   replicaClusters: mapSchema(gtidSetSchema),
+  /** The expiry of binary logs. A member that has been down for this long is no longer waited for. */
+  expiryMs: maybe(countSchema),
 });
 
 const TIMING = objectSchema({

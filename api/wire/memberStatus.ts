@@ -178,6 +178,11 @@ export type MemberCloneStatus = InferMessage<typeof MEMBER_CLONE_STATUS>;
 /** The values of `binlogsKeptFor` that name neither an instance nor a replica cluster. */
 export const ARCHIVE_CONSUMER = "the archive";
 export const READER_CONSUMER = "a connected reader";
+export const CDC_CONSUMER = "a CDC client or external replica";
+
+/** The connection IDs of the CDC clients and external replicas, and the transactions that all of them have. */
+const EXTERNAL_READERS = objectSchema({ ids: listSchema(numberSchema), gtids: stringSchema });
+export type ExternalReaders = InferMessage<typeof EXTERNAL_READERS>;
 
 export const MEMBER_STATUS_SCHEMA = objectSchema({
   /** Instance name, e.g. "shop-0". */
@@ -301,7 +306,7 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
   lagsFor: maybe(stringSchema),
   /** The connection whose lock the applier is waiting for. */
   lagBlockerId: maybe(numberSchema),
-  /** While the data is stale: whether the member still serves readers, for lack of a fresher one. */
+  /** Set once a stale member has closed the connections of its readers. Only release 0.7.0 reports `served`. */
   staleReaders: maybe(enumSchema("served", "moved")),
   /** On an otherwise healthy primary: since when (RFC 3339) all writes have been blocked, and by what. */
   writesBlocked: maybe(objectSchema({ since: stringSchema, by: stringSchema })),
@@ -355,6 +360,8 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
   ),
   /** Who needs the oldest binary log, while the logs are filling the volume. */
   binlogsKeptFor: maybe(stringSchema),
+  /** Only on the primary, and only while it has any. */
+  externalReaders: maybe(EXTERNAL_READERS),
   /** Set while mysqld runs. */
   diskProbe: maybe(DISK_PROBE_SCHEMA),
   /** On a writable primary. */

@@ -605,6 +605,7 @@ class GroupMysqld extends ManagedMysqld implements GroupMysqldPort {
       caughtUp,
       serverUuid: uuid,
       lagMs,
+      writerLagMs: writable && observation.isMultiPrimary ? ms : undefined,
       lagCause: this.lagCause.getCause(memberState === "in" ? lagMs : undefined, 0),
       lagBlockerId: this.lagCause.blockerId,
       unwritableTables: this.tableScanner.getTables(this.epoch, observation.isMultiPrimary),

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { countBinlogsFillingVolume, countExcessBinlogs, findBinlogConsumer } from "./binlogLimit";
+import { findOldestNeededFile } from "./externalReaders";
 
 const UUID = "5e0c0000-0000-4000-8000-000000000001";
 const buildFiles = (minutes: readonly number[]) =>
@@ -48,4 +49,18 @@ test.each([
 ])("a file is needed by $consumer if $name", ({ archived, position = `${UUID}:1-9`, consumer }) => {
   const file = { before: `${UUID}:1-2`, after: `${UUID}:1-5` };
   expect(findBinlogConsumer(file, { archived, positions: { "shop-1": position } })).toBe(consumer);
+});
+
+test.each([
+  { name: "the file before the oldest open one", open: [3, 4], mib: [128, 128, 128, 128, 1], needed: 2 },
+  { name: "several files if they are small", open: [4], mib: [128, 128, 1, 1, 1], needed: 1 },
+  { name: "every file if none is known to be open", open: [], mib: [128, 128, 1], needed: 0 },
+])("a CDC client may need $name", ({ open, mib, needed }) => {
+  const files = mib.map((size, at) => ({ name: `binlog.${at}`, bytes: size * 2 ** 20, ageMs: 0 }));
+  expect(
+    findOldestNeededFile(
+      files,
+      open.map((at) => `binlog.${at}`),
+    ),
+  ).toBe(`binlog.${needed}`);
 });

@@ -2,15 +2,14 @@
  * Purges the oldest binary logs before they expire: while their total size exceeds `spec.logs.binary.maxSize`, and
  * while they are about to fill the volume (docs/adr/0168).
  */
-import { stat, statfs } from "node:fs/promises";
-import { basename, join } from "node:path";
+import { statfs } from "node:fs/promises";
 import { quoteString } from "../../../api/mysql/quote";
 import { containsGtidSet, parseGtidSet, subtractGtidSet, type GtidText } from "../../../api/mysql/gtid";
-import { ARCHIVE_CONSUMER, READER_CONSUMER } from "../../../api/wire/memberStatus";
+import { ARCHIVE_CONSUMER, CDC_CONSUMER, READER_CONSUMER } from "../../../api/wire/memberStatus";
 import { getErrorMessage } from "../../../utils/errorMessage";
-import { readBinlogIndex } from "../../binlog/tail";
-import type { MysqlSession } from "../connections/session";
-import { stripGtidWhitespace, type MysqldServer } from "../server";
+import type { MysqldServer } from "../server";
+import { listBinlogFiles, readPreviousGtids, type BinlogFile } from "./binlogFiles";
+import type { ConsumerPositions, ReaderReport } from "./memberPositions";
 
 /** `maxSize` ignores the members' positions, so it keeps recent logs for them. This is also the shortest expiry. */
 const MIN_AGE_MS = 600_000;
@@ -19,13 +18,6 @@ const MAX_BYTES_PER_MS = 100 * 2 ** 10;
 const MIN_CHECK_INTERVAL_MS = 500;
 /** A member that is down later counts with the position that it had at the last such poll. */
 const POSITION_POLL_INTERVAL_MS = 60_000;
-
-export interface BinlogFile {
-  readonly name: string;
-  readonly bytes: number;
-  /** The time since the last write. */
-  readonly ageMs: number;
-}
 
 const sumBytes = (files: readonly BinlogFile[]): number => files.reduce((sum, { bytes }) => sum + bytes, 0);
 
@@ -65,12 +57,14 @@ export interface BinlogConsumers {
   readonly archived?: GtidText | undefined;
   /** The transactions that each of the others has, by a name for messages. */
   readonly positions?: Readonly<Record<string, GtidText>>;
+  /** The positions of the CDC clients and external replicas, on any member. */
+  readonly readers?: readonly GtidText[];
 }
 
 /** Names a consumer that needs a file. `before` and `after` are the GTIDs logged up to its start and its end. */
 export function findBinlogConsumer(
   { before, after }: { readonly before: GtidText; readonly after: GtidText },
-  { archived, positions = {} }: BinlogConsumers,
+  { archived, positions = {}, readers = [] }: BinlogConsumers,
 ): string | undefined {
   const inFile = subtractGtidSet(parseGtidSet(after), parseGtidSet(before));
   const lacksFile = (gtids: GtidText): boolean => !containsGtidSet(parseGtidSet(gtids), inFile);
@@ -80,7 +74,8 @@ export function findBinlogConsumer(
     (lacksFile(archived) || containsGtidSet(parseGtidSet(after), parseGtidSet(archived)))
   )
     return ARCHIVE_CONSUMER;
-  return Object.entries(positions).find(([, gtids]) => lacksFile(gtids))?.[0];
+  const [name] = Object.entries(positions).find(([, gtids]) => lacksFile(gtids)) ?? [];
+  return name ?? (readers.some(lacksFile) ? CDC_CONSUMER : undefined);
 }
 
 /** Runs for as long as the agent does. */
@@ -92,6 +87,7 @@ export class BinlogPurger {
   constructor(
     private readonly server: MysqldServer,
     private readonly isResponsive: () => boolean,
+    private readonly getOwnReaders: () => ReaderReport,
   ) {
     this.schedule(Infinity);
   }
@@ -118,7 +114,20 @@ export class BinlogPurger {
     const { binlogLimit } = this.server.options.getLimits?.() ?? {};
     if (binlogLimit === undefined) return;
     const files = await listBinlogFiles(this.server.options.paths.datadir);
-    await this.purge(files, countExcessBinlogs(files, binlogLimit.maxBytes), binlogLimit);
+    const count = countExcessBinlogs(files, binlogLimit.maxBytes);
+    const { readers } = await this.readPositions({ isNeeded: count > 0 });
+    await this.purge(files, count, { archived: binlogLimit.archived, readers });
+  }
+
+  /** Returns no positions unless they are needed, or a poll is due. */
+  private async readPositions({
+    isNeeded,
+  }: {
+    readonly isNeeded: boolean;
+  }): Promise<Partial<ConsumerPositions>> {
+    if (!isNeeded && performance.now() - this.positionsReadAt < POSITION_POLL_INTERVAL_MS) return {};
+    this.positionsReadAt = performance.now();
+    return (await this.server.options.readConsumerPositions?.(this.getOwnReaders())) ?? {};
   }
 
   /** Returns the free space that there was before. */
@@ -134,12 +143,9 @@ export class BinlogPurger {
     const minFreeBytes = (blocks * bsize * (100 - earlyPurge.usedPercent)) / 100;
     const files = freeBytes < minFreeBytes ? await listBinlogFiles(options.paths.datadir) : [];
     const count = countBinlogsFillingVolume(files, { freeBytes, minFreeBytes });
-    if (count === 0) this.keptFor = undefined;
-    const isPollDue = performance.now() - this.positionsReadAt >= POSITION_POLL_INTERVAL_MS;
-    if (count === 0 && !isPollDue) return freeBytes;
-    this.positionsReadAt = performance.now();
-    const positions = { ...(await options.readMemberPositions?.()), ...earlyPurge.replicaClusters };
-    this.keptFor = await this.purge(files, count, { archived: earlyPurge.archived, positions });
+    const { members, readers } = await this.readPositions({ isNeeded: count > 0 });
+    const positions = { ...members, ...earlyPurge.replicaClusters };
+    this.keptFor = await this.purge(files, count, { archived: earlyPurge.archived, positions, readers });
     return freeBytes;
   }
 
@@ -152,6 +158,7 @@ export class BinlogPurger {
     count: number,
     consumers: BinlogConsumers,
   ): Promise<string | undefined> {
+    if (count === 0) return undefined;
     const session = this.server.session("purge");
     // One file at a time, because a purge blocks log rotation and connecting replicas.
     for (const [at, { name }] of files.slice(0, count).entries()) {
@@ -169,21 +176,4 @@ export class BinlogPurger {
     }
     return undefined;
   }
-}
-
-async function readPreviousGtids(session: MysqlSession, file: string): Promise<GtidText> {
-  const header = await session.query(`SHOW BINLOG EVENTS IN ${quoteString(file)} LIMIT 2`);
-  const previous = header.find((event) => event["Event_type"] === "Previous_gtids");
-  if (previous === undefined) throw new Error(`${file} has no Previous_gtids event`);
-  return stripGtidWhitespace(previous["Info"]);
-}
-
-/** SHOW BINARY LOGS has no times, and takes a lock that commits need. */
-async function listBinlogFiles(datadir: string): Promise<BinlogFile[]> {
-  const files: BinlogFile[] = [];
-  for (const path of await readBinlogIndex(join(datadir, "binlog.index"))) {
-    const { size, mtimeMs } = await stat(path);
-    files.push({ name: basename(path), bytes: size, ageMs: Date.now() - mtimeMs });
-  }
-  return files;
 }

@@ -115,7 +115,7 @@ export class StaleReplicaDrain {
 
   private measure(executedGtids: string, isPrimary: boolean): void {
     const { self, mysql, canCommit, intent, now } = this.dependencies;
-    const { lagMs = 0 } = mysql.snapshot();
+    const { lagMs = 0, writerLagMs = 0 } = mysql.snapshot();
     const { members = [], maxLagMs = Infinity, writers } = intent() ?? {};
     const { delayMs = 0 } = members.find(({ name }) => name === self.instance) ?? {};
     const at = now();
@@ -125,8 +125,7 @@ export class StaleReplicaDrain {
       at,
       maxLagMs,
       executedGtids,
-      // Only in a multi-primary group does the leader apply the transactions of other members.
-      lagMs: isPrimary && writers === undefined ? 0 : lagMs,
+      lagMs: isPrimary ? writerLagMs : lagMs,
       sourceLagMs: this.sourceLagMs,
       isDelayed: delayMs > 0 && !isPrimary,
       hasOtherWriters: writers !== undefined,

@@ -1,6 +1,7 @@
 /** Tests what the agents are told about purging binary logs before they expire, through complete reconciles. */
 import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
+import { SITE_PHASE } from "../../../api/wire/site";
 import { ArchiveTestHarness } from "../../../test/kit/controller/archiveHarness";
 import { SAMPLE_BACKUP_STORES } from "../../../test/kit/controller/backupHarness";
 import { buildSampleCluster } from "../../../test/kit/controller/fakes";
@@ -56,7 +57,9 @@ test.each<{ name: string; spec: MySQLClusterSpec; usedPercent?: number }>([
 ])("the usage from which logs are purged early $name is $usedPercent", async ({ spec, usedPercent }) => {
   const harness = new ArchiveTestHarness();
   await harness.createReadyCluster(spec);
-  expect(await readEarlyPurge(harness)).toEqual(usedPercent && { usedPercent, replicaClusters: {} });
+  expect(await readEarlyPurge(harness)).toEqual(
+    usedPercent && { usedPercent, replicaClusters: {}, expiryMs: 604_800_000 },
+  );
 });
 
 test("the early purge learns the archive's position within seconds while space is low", async () => {
@@ -103,4 +106,57 @@ test("the early purge keeps the last position of a remote replica cluster that d
       [`replica cluster ${UUID}`]: position,
     });
   }
+});
+
+const WEEK_MS = 7 * 86_400_000;
+
+test.each([
+  { name: "was deleted", spec: {}, isListed: false },
+  {
+    name: "is the lost site in replicaOf",
+    spec: {
+      replicaOf: { clusterId: UUID, endpoints: [{ host: "db.west.example.com" }], secretName: "west" },
+    },
+    isListed: true,
+  },
+])(
+  "the early purge forgets a remote replica cluster that $name after the expiry period",
+  async ({ spec, isListed }) => {
+    const harness = new ArchiveTestHarness();
+    await harness.createReadyCluster();
+    harness.kube.put({ ...harness.cluster(), spec: { ...harness.cluster().spec, ...spec } });
+    const countConsumers = async () =>
+      Object.keys((await readEarlyPurge(harness))?.replicaClusters ?? {}).length;
+    const west = { name: "west/shop", clusterIds: [UUID], series: "9.7", applied: `${UUID}:1-5` };
+    harness.agents.updateAllMembers({
+      replicaClusters: [west],
+      site: { phase: SITE_PHASE.writer, epoch: 1 },
+    });
+    await countConsumers();
+    harness.nowMs += WEEK_MS;
+    harness.agents.updateAllMembers({ replicaClusters: undefined });
+    await countConsumers();
+    harness.nowMs += WEEK_MS - 60_000;
+    expect(await countConsumers()).toBe(1);
+    harness.nowMs += 60_000;
+    expect([await countConsumers(), await countConsumers()]).toEqual([0, 0]);
+    expect(harness.cluster().status?.remoteReplicaClusters !== undefined).toBe(isListed);
+  },
+);
+
+test("the early purge forgets a local replica cluster that has been stopped for the expiry period", async () => {
+  const harness = new ArchiveTestHarness();
+  await harness.createReadyCluster({ trustedNamespaces: ["west"] });
+  const lastTransitionTime = new Date(harness.nowMs).toISOString();
+  const conditions = [
+    { type: "Available", status: "False", reason: "Stopped", message: "", lastTransitionTime },
+  ];
+  const spec = { replicaOf: { cluster: "shop", namespace: "retail" } };
+  harness.kube.put({
+    ...buildSampleCluster(spec, { namespace: "west", uid: "west" }),
+    status: { conditions },
+  });
+  expect((await readEarlyPurge(harness))?.replicaClusters).toEqual({ "replica cluster west/shop": "" });
+  harness.nowMs += WEEK_MS;
+  expect((await readEarlyPurge(harness))?.replicaClusters).toEqual({});
 });

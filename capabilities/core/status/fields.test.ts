@@ -228,7 +228,12 @@ test("populates exactly the status fields that the CRD describes", async () => {
     lockedAccounts: [{ user: "api", host: "%", formerOwner: "retail/api" }],
     replicaClusters: [{ clusterIds: ["d"], name: "dc2/shop", series: "8.4", applied: "" }],
   };
-  const facts = { cluster, members: { leader, writer: leader }, now: new Date() } as never;
+  const known = { ...cluster.status, remoteReplicaClusters: [{ clusterId: "disconnected", series: "9.7" }] };
+  const facts = {
+    cluster: { ...cluster, status: known },
+    members: { leader, writer: leader },
+    now: new Date(),
+  } as never;
   const filled = listPopulatedPaths({
     ...withAccessApprovals(cluster, status),
     ...buildRemoteReplicaClustersStatus(facts),

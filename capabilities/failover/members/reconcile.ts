@@ -39,7 +39,7 @@ export async function reconcileMembers(context: ReconcileContext): Promise<Parti
       instances,
     ),
     ...buildSiteIntent(context),
-    ...buildBinlogPurgeIntent(context.cluster, await listKnownClusters(context)),
+    ...buildBinlogPurgeIntent(context.cluster, await listKnownClusters(context), context.now),
   };
   const observe = async (instance: ObservedInstance): Promise<ObservedInstance> => {
     const intent = { ...common, ...buildMemberOptionsIntent(context.cluster, instance) };

@@ -3,6 +3,8 @@ import { replicatesFromArchive } from "../../../api/kinds/externalSource";
 import { compareSeries } from "../../../api/mysql/versions";
 import { getRunningSeries, type RemoteReplicaCluster } from "../../../api/plan/upgradeOrder";
 import { MAX_REMOTE_REPLICA_CLUSTERS } from "../../../api/wire/replicaClusters";
+import { formatRfc3339 } from "../../../lib/kube/time";
+import { isReplicaClusterForgotten } from "../../core/cluster/binlogPurge";
 import { isReplicaPhase } from "../../core/lookups/siteClients";
 import type { ClusterStatus, ClusterStatusContext } from "../../core/reconciler/statusFacts";
 import { updatePurgePosition } from "../../core/status/purgePosition";
@@ -17,12 +19,15 @@ export function buildRemoteReplicaClustersStatus(facts: ClusterStatusContext): P
   return sorted.length === 0 ? {} : { remoteReplicaClusters: sorted };
 }
 
-/** A disconnected cluster is forgotten once this one has been upgraded without it. */
+/**
+ * A disconnected cluster is forgotten once this one has been upgraded without it, or its binary logs have expired.
+ * The cluster in `spec.replicaOf` would be added again, so its entry stays and keeps the time of its absence.
+ */
 function mergeAnnouncements(
   facts: ClusterStatusContext,
   known: readonly RemoteReplicaCluster[],
 ): RemoteReplicaCluster[] {
-  const { cluster, members } = facts;
+  const { cluster, members, now } = facts;
   const announcements = members.leader?.replicaClusters ?? [];
   const announcedIds = announcements.flatMap(({ clusterIds }) => clusterIds);
   const connected = new Map<string, RemoteReplicaCluster>();
@@ -34,12 +39,15 @@ function mergeAnnouncements(
     const applied = gtids === undefined ? before : updatePurgePosition(before, gtids, facts);
     connected.set(clusterId, { clusterId, name, series, ...(applied && { applied }) });
   }
-  const disconnected = known.filter(
-    ({ clusterId, series }) =>
-      !announcedIds.includes(clusterId) &&
-      series !== undefined &&
-      compareSeries(series, getRunningSeries(cluster)) >= 0,
-  );
+  const isRemembered = ({ clusterId, series, absentSince }: RemoteReplicaCluster): boolean => {
+    const isInSpec = clusterId === cluster.spec.replicaOf?.clusterId;
+    if (series === undefined) return isInSpec;
+    if (compareSeries(series, getRunningSeries(cluster)) < 0) return false;
+    return isInSpec || !isReplicaClusterForgotten(cluster, absentSince, now);
+  };
+  const disconnected = known
+    .filter((one) => !announcedIds.includes(one.clusterId) && isRemembered(one))
+    .map((one) => ({ absentSince: formatRfc3339(now), ...one }));
   return [...connected.values(), ...disconnected];
 }
 

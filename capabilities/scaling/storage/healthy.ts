@@ -1,6 +1,6 @@
 /** Builds the StorageHealthy condition, with a remedy for corrupt data and for a lack of space. Pure. */
 import { formatQuantity, parseQuantity } from "../../../api/kinds/quantity";
-import { ARCHIVE_CONSUMER, READER_CONSUMER } from "../../../api/wire/memberStatus";
+import { ARCHIVE_CONSUMER, CDC_CONSUMER, READER_CONSUMER } from "../../../api/wire/memberStatus";
 import {
   falseCondition,
   findClusterCondition,
@@ -96,6 +96,7 @@ function describeKeptBinlogs({ members }: ClusterStatusContext): string[] {
   const remedies: Readonly<Record<string, string>> = {
     [ARCHIVE_CONSUMER]: "The condition Recoverable shows its state.",
     [READER_CONSUMER]: "Let it catch up, or kill its Binlog Dump session.",
+    [CDC_CONSUMER]: "Let it catch up, or stop it and wait five minutes.",
   };
   const limit =
     "To purge them anyway, so that it needs a new copy of the data, set spec.logs.binary.maxSize.";

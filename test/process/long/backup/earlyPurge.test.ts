@@ -2,7 +2,9 @@
 import { statfsSync } from "node:fs";
 import { cp, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterEach, expect, test } from "vitest";
+import { afterEach, expect, onTestFinished, test } from "vitest";
+import { createConnection, type Connection } from "mysql2/promise";
+import { BINLOG_EVENT } from "../../../../api/mysql/binlog";
 import { parseGtidSet } from "../../../../api/mysql/gtid";
 import { buildBinlogPurgeIntent } from "../../../../capabilities/core/cluster/binlogPurge";
 import { toDefaultedCluster } from "../../../../capabilities/core/cluster/cluster";
@@ -11,12 +13,18 @@ import { encodeBinlogDumpGtidCommand } from "../../../../workloads/binlog/encode
 import { BinlogStream } from "../../../../workloads/binlog/source";
 import { TmpfsVolume } from "../../../faults/backup/volume";
 import { buildSampleCluster } from "../../../kit/controller/fakes";
+import { switchOverTo } from "../../../kit/faults/stalls";
 import { initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
-import type { LoopbackCluster, LoopbackInstance } from "../../../kit/process/cluster";
+import {
+  BINLOG_PASSWORD,
+  BinlogClient,
+  buildBinlogAccountStatements,
+} from "../../../kit/clients/binlogClient";
+import { LOOPBACK_PORTS, type LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { waitUntil } from "../../../kit/waits";
 
 const VOLUME_MIB = 300;
-const DEFAULT_INTENT = buildBinlogPurgeIntent(toDefaultedCluster(buildSampleCluster()), []);
+const DEFAULT_INTENT = buildBinlogPurgeIntent(toDefaultedCluster(buildSampleCluster()), [], new Date());
 
 let cluster: LoopbackCluster;
 let primary: LoopbackInstance;
@@ -87,11 +95,10 @@ test("a volume that logs have filled before the operator's upgrade accepts write
   await expect(updateRow()).resolves.toEqual([]);
 }, 240_000);
 
-/** Requests the binary log from its beginning, and never reads it. */
-async function connectStalledReader(): Promise<BinlogStream> {
-  const connection = await primary.connectAsAgent();
+/** Requests the binary log after `known`, and does not read it. */
+async function requestBinlog(connection: Connection, known = ""): Promise<BinlogStream> {
   const queryRow = async (sql: string) => ((await connection.query(sql))[0] as never[])[0] ?? {};
-  const command = encodeBinlogDumpGtidCommand(parseGtidSet(""), 4_000);
+  const command = encodeBinlogDumpGtidCommand(parseGtidSet(known), 4_000);
   return BinlogStream.fromConnection({ queryRow, socket: getConnectionSocket(connection) }, command);
 }
 
@@ -100,7 +107,7 @@ test("logs are kept for the archive, a delayed replica, a member that is down, a
   const delayed = await cluster.add({ role: "learner", delayMs: 3_600_000 });
   await cluster.waitForPrimary({ limitMs: 120_000 });
   await fillTo(60);
-  const reader = await connectStalledReader();
+  const reader = await requestBinlog(await primary.connectAsAgent());
   const earlyPurge = { usedPercent: 85, archived: "", replicaClusters: { "replica cluster west/shop": "" } };
   await cluster.putIntent({ earlyPurge });
   await fillTo(90);
@@ -130,3 +137,76 @@ test("logs are kept for the archive, a delayed replica, a member that is down, a
   await waitForPurge();
   await waitUntil("the status", async () => (await primary.status()).binlogsKeptFor === undefined);
 }, 280_000);
+
+test("a replica keeps the logs of the primary's lagging CDC client, which resumes there after a switchover", async () => {
+  await startOnSmallVolume();
+  for (const statement of buildBinlogAccountStatements("cdc")) await primary.sql(statement);
+  const [small, large] = [primary, await cluster.add({ role: "voter" })];
+  await cluster.waitForVoters([small.name, large.name], 120_000);
+  await switchOverTo(cluster, large);
+  const [{ position } = {}] = await large.sql("SELECT @@gtid_executed position");
+  const connectClient = async ({ host }: LoopbackInstance): Promise<BinlogStream> => {
+    const login = { user: "cdc", password: BINLOG_PASSWORD, ssl: { rejectUnauthorized: false } };
+    const connection = await createConnection({ host, port: LOOPBACK_PORTS.mysql, ...login });
+    return requestBinlog(
+      connection.on("error", () => undefined),
+      String(position),
+    );
+  };
+  const isPurged = async (): Promise<boolean> => {
+    const [row] = await small.sql(`SELECT GTID_SUBSET(@@gtid_purged, '${String(position)}') intact`);
+    return Number(row?.["intact"]) === 0;
+  };
+  const waitForDecision = () =>
+    waitUntil(
+      "the purge to stop or to pass the client",
+      async () => {
+        const { binlogsKeptFor = "" } = await small.status();
+        return binlogsKeptFor.includes("CDC") || isPurged();
+      },
+      60_000,
+    );
+
+  await cluster.putIntent({ earlyPurge: undefined });
+  const stalled = await connectClient(large);
+  for (let left = VOLUME_MIB; left > 0 && measureUsedPercent() < 90; left--) {
+    await large.sql("UPDATE shop.wide SET n = n + 1");
+    const { executed = "" } = await large.status();
+    await small.sql(`DO WAIT_FOR_EXECUTED_GTID_SET('${executed}', 30)`);
+  }
+  await waitUntil(
+    "the primary to notice the client",
+    async () => (await large.status()).externalReaders !== undefined,
+  );
+  await cluster.putIntent({ earlyPurge: { usedPercent: 50, replicaClusters: {} } });
+  await waitForDecision();
+  await switchOverTo(cluster, small);
+  stalled.close();
+  await waitForDecision();
+
+  const resumed = await connectClient(small);
+  await waitUntil("the client's first transaction", async () =>
+    (await resumed.read(1_000)).some(({ type }) => type === BINLOG_EVENT.gtid),
+  );
+  resumed.close();
+  expect(await isPurged()).toBe(false);
+}, 280_000);
+
+test("a CDC client that keeps up does not stop the purge", async () => {
+  await startOnSmallVolume();
+  for (const statement of buildBinlogAccountStatements("cdc")) await primary.sql(statement);
+  const client = new BinlogClient({
+    host: primary.host,
+    port: LOOPBACK_PORTS.mysql,
+    user: "cdc",
+    semiSync: false,
+  });
+  onTestFinished(() => client.close());
+  await waitUntil(
+    "the primary to notice the client",
+    async () => (await primary.status()).externalReaders !== undefined,
+  );
+  await fillTo(92);
+  await waitForPurge();
+  expect([client.hasStopped, client.streams.length]).toEqual([false, 1]);
+}, 240_000);
