@@ -254,9 +254,9 @@ spec:
                             'spec.restoreTest.schedule: must be minute, hour, day, month and weekday in numbers; got ' + self + '. Use a value such as 0 6 * * 0.'
                     acceptDifferences:
                       type: array
-                      maxItems: 9
+                      maxItems: 10
                       x-kubernetes-list-type: set
-                      items: { type: string, enum: [missingCommits, options, rows, generatedValues, constraints, uncheckedSkips, definers, collations, all] }
+                      items: { type: string, enum: [missingCommits, options, rows, generatedValues, constraints, uncheckedSkips, definers, collations, plainFiles, all] }
                       description: >-
                         Ways in which the restored data may differ from its source. Any other known difference fails the
                         test, as it would a restore.

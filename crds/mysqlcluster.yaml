@@ -2605,8 +2605,8 @@ spec:
                     unencrypted:
                       type: boolean
                       description: >-
-                        If true, a cluster with spec.encryption stores its dumps and archived binary logs unencrypted.
-                        Ignored if backup.encryption is set.
+                        Has no effect, and cannot be set to true together with spec.encryption. An encrypted cluster always
+                        encrypts its backups and archived binary logs.
                     rateLimit:
                       {
                         type: string,
@@ -3091,9 +3091,9 @@ spec:
                       }
                 acceptDifferences:
                   type: array
-                  maxItems: 9
+                  maxItems: 10
                   x-kubernetes-list-type: set
-                  items: { type: string, enum: [missingCommits, options, rows, generatedValues, constraints, uncheckedSkips, definers, collations, all] }
+                  items: { type: string, enum: [missingCommits, options, rows, generatedValues, constraints, uncheckedSkips, definers, collations, plainFiles, all] }
                   description: >-
                     Ways in which the initial data may differ from the backup, SQL files or server that it comes from. Any
                     other known difference stops the bootstrap, and the message gives the value to set. It has no effect

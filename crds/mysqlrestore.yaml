@@ -258,9 +258,9 @@ spec:
                   description: Replays transactions that conflict with skipGtids, and warns instead of failing. The restored rows may be wrong. Immutable.
                 acceptDifferences:
                   type: array
-                  maxItems: 9
+                  maxItems: 10
                   x-kubernetes-list-type: set
-                  items: { type: string, enum: [missingCommits, options, rows, generatedValues, constraints, uncheckedSkips, definers, collations, all] }
+                  items: { type: string, enum: [missingCommits, options, rows, generatedValues, constraints, uncheckedSkips, definers, collations, plainFiles, all] }
                   description: >-
                     Ways in which the restored data may differ from its source. Any other known difference fails the
                     restore before the swap, and the message gives the value to set. Immutable.

@@ -65,6 +65,7 @@ import { DEFAULT_STORE_LIMITS, TRANSFER_JOB_STORE_LIMITS, type StoreRequestLimit
 import { openArchivedLogs } from "./archiver/search/archivedLogs";
 import type { BackupJobDependencies } from "./job/dependencies";
 import { UnacceptedDifferenceError } from "./job/differences";
+import { explainTemporarySpaceError } from "./job/plainFiles";
 import { addWarningsToResult } from "./job/warnings";
 
 /** Kubernetes limits a termination message to 4,096 bytes. */
@@ -256,7 +257,7 @@ async function main([command = "", file]: readonly string[]): Promise<object> {
   } catch (error) {
     // Node.js reports an interrupted step as "The operation was aborted", without the reason.
     if (error instanceof Error && error.name === "AbortError") shutdown.signal.throwIfAborted();
-    throw error;
+    throw explainTemporarySpaceError(error, config);
   } finally {
     progress.close();
   }

@@ -62,6 +62,7 @@ export interface MySQLBackupScheduleSpecRestoreTest {
     | "uncheckedSkips"
     | "definers"
     | "collations"
+    | "plainFiles"
     | "all"
   )[];
   /** A query that the restored data must satisfy. It can read only the application databases. */

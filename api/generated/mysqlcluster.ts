@@ -1133,7 +1133,7 @@ export interface MySQLClusterSpecBackup {
   readonly compression?: "zstd" | "none";
   /** Key that encrypts backups and archived binary logs. They cannot be restored without it. With spec.encryption, it defaults to a key that is derived from the keyring's key. */
   readonly encryption?: MySQLClusterSpecBackupEncryption;
-  /** If true, a cluster with spec.encryption stores its dumps and archived binary logs unencrypted. Ignored if backup.encryption is set. */
+  /** Has no effect, and cannot be set to true together with spec.encryption. An encrypted cluster always encrypts its backups and archived binary logs. */
   readonly unencrypted?: boolean;
   /** Maximum bytes per second that a backup reads and uploads, such as 100Mi. It also limits restores. If unset, only the clone step is limited. That limit follows the cluster's headroom, and is at least 64Mi from a replica and 32Mi from the primary. */
   readonly rateLimit?: string;
@@ -1422,6 +1422,7 @@ export interface MySQLClusterSpec {
     | "uncheckedSkips"
     | "definers"
     | "collations"
+    | "plainFiles"
     | "all"
   )[];
   /** The server_id of instance 0. The other instances use consecutive values. Defaults to a value derived from the cluster's UID. Immutable. */

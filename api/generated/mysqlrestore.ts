@@ -55,6 +55,7 @@ export interface MySQLRestoreSpec {
     | "uncheckedSkips"
     | "definers"
     | "collations"
+    | "plainFiles"
     | "all"
   )[];
   /** By default, restored scheduled events stay disabled until you accept the restore. false lets them run, whether you set it in advance or before you conclude the restore. true holds them even after you accept it. It has no effect with tables or followed. */

@@ -13,10 +13,12 @@ export const DIFFERENCE_KINDS: Readonly<Record<DifferenceKind, string>> = {
   uncheckedSkips: "Unchecked conflicts with skipped transactions",
   definers: "Other definers than an SQL file names",
   collations: "Other collations than the source has",
+  plainFiles: "Unencrypted files on a volume of an encrypted cluster",
 };
 
 export const isAcceptedDifference = (value: unknown): value is AcceptedDifference =>
   value === "all" || (typeof value === "string" && Object.hasOwn(DIFFERENCE_KINDS, value));
 
+/** `all` is for emergencies, and must not give up encryption as a side effect. */
 export const acceptsDifference = (accepted: readonly AcceptedDifference[], kind: DifferenceKind): boolean =>
-  accepted.includes("all") || accepted.includes(kind);
+  (accepted.includes("all") && kind !== "plainFiles") || accepted.includes(kind);

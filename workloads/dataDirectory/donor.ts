@@ -28,6 +28,8 @@ export interface CloneDonor {
   /** The port that accepted the login. */
   readonly port: number;
   readonly version: string;
+  /** Whether the donor's cluster has `spec.encryption`, without which it cannot encrypt by default. */
+  readonly isEncrypted: boolean;
   readonly options: JobMysqldOptions;
   readonly dataOptions: DataOptions;
   /** Further options that the recipient must share with the donor. */
@@ -82,19 +84,25 @@ export async function connectToCloneDonor(
   }
 }
 
-type DonorSettings = Pick<CloneDonor, "version" | "options" | "dataOptions" | "matchingOptions" | "plugins">;
+type DonorSettings = Pick<
+  CloneDonor,
+  "version" | "isEncrypted" | "options" | "dataOptions" | "matchingOptions" | "plugins"
+>;
 
 async function readDonorSettings(connection: Connection): Promise<DonorSettings> {
   await connection.query(LIFT_SELECT_LIMITS);
   const [variables] = await connection.query<RowDataPacket[]>(SHOW_DATA_OPTIONS);
   const dataOptions = parseDataOptions(variables);
   const columns = MATCHING_OPTIONS.map((name) => `@@GLOBAL.${name} ${name}`).join(", ");
-  const [[row]] = await connection.query<RowDataPacket[]>(`SELECT VERSION() version, ${columns}`);
+  const [[row]] = await connection.query<RowDataPacket[]>(
+    `SELECT VERSION() version, @@GLOBAL.default_table_encryption encrypts, ${columns}`,
+  );
   const [plugins] = await connection.query<RowDataPacket[]>(
     "SELECT DISTINCT plugin_library file FROM information_schema.plugins WHERE plugin_status = 'ACTIVE' AND plugin_library IS NOT NULL",
   );
   return {
     version: extractPatchVersion(String(row?.["version"])) ?? String(row?.["version"]),
+    isEncrypted: Number(row?.["encrypts"]) === 1,
     options: Object.fromEntries(Object.entries(dataOptions).filter(([name]) => name in DATA_FORMAT_DEFAULTS)),
     dataOptions,
     matchingOptions: Object.fromEntries(MATCHING_OPTIONS.map((name) => [name, String(row?.[name])])),

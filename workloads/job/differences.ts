@@ -23,10 +23,11 @@ export class UnacceptedDifferenceError extends Error {
   constructor(
     messages: readonly string[],
     readonly differences: readonly AcceptedDifference[],
+    problem = "the data differs from its source",
   ) {
     const length = Math.floor(MAX_ERROR_LENGTH / messages.length);
     const shown = messages.map((one) => (one.length > length ? `${one.slice(0, length)}…` : one));
-    super(`the data differs from its source. ${shown.join(" ")}`);
+    super(`${problem}. ${shown.join(" ")}`);
   }
 }
 

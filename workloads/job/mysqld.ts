@@ -5,7 +5,7 @@
 import { execFile, spawn, type ChildProcess } from "node:child_process";
 import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
@@ -18,6 +18,7 @@ import { KeyringManager, type MemberEncryptionConfig } from "../../lib/keyring/m
 import { buildEncryptionOptions } from "../../lib/keyring/options";
 import { isDatadirEncrypted } from "../../lib/keyring/volume";
 import { createIoActivityProbe, waitWhileActive } from "./activity";
+import { selectTemporaryFolder, type PlainFilePolicy } from "./plainFiles";
 import type { JobProgressTracker } from "./progress";
 import { isDataOption } from "../../api/mysql/dataOptions";
 import { DEFAULT_SQL_MODE } from "../../api/mysql/initialData";
@@ -33,6 +34,8 @@ export interface JobMysqldConfig {
   readonly account?: { readonly user: string; readonly password: string };
   /** Set for an encrypted cluster, so that no data is written in plain text. */
   readonly encryption?: MemberEncryptionConfig;
+  /** A memory-backed folder for temporary files and tables. Without it, they are on disk. */
+  readonly temporaryFolder?: string | undefined;
   /** Receives the progress of checks of the server's tables and pages. */
   readonly progress?: JobProgressTracker;
   /** Replaces START_IDLE_MS in tests. */
@@ -40,10 +43,15 @@ export interface JobMysqldConfig {
 }
 
 export const buildJobMysqldConfig = (
-  { mysqld = ["mysqld"], encryption }: Pick<BackupJobConfig, "mysqld" | "encryption">,
+  config: Pick<BackupJobConfig, "mysqld"> & PlainFilePolicy,
   signal: AbortSignal,
   progress?: JobProgressTracker,
-): JobMysqldConfig => ({ command: mysqld, signal, progress, ...(encryption && { encryption }) });
+): JobMysqldConfig => ({
+  command: config.mysqld ?? ["mysqld"],
+  signal,
+  progress,
+  ...(config.encryption && { encryption: config.encryption, temporaryFolder: selectTemporaryFolder(config) }),
+});
 
 export type JobMysqldOptions = Readonly<Record<string, string>>;
 export type SqlResultRow = Readonly<Record<string, unknown>>;
@@ -155,6 +163,18 @@ async function prepareKeyring(
   return { command: config.command, options: { ...config.options, ...buildEncryptionOptions(false) } };
 }
 
+/** Returns the options that put all temporary files and tables into a new folder, which is their `tmpdir`. */
+async function prepareTemporaryFolder(parent: string, datadir: string): Promise<JobMysqldOptions> {
+  await mkdir(parent, { recursive: true });
+  const folder = await mkdtemp(join(parent, "mysqld-"));
+  return {
+    tmpdir: folder,
+    innodb_temp_tablespaces_dir: folder,
+    // This file has the undo records of temporary tables. Its path must be relative.
+    innodb_temp_data_file_path: `${relative(datadir, join(folder, "ibtmp1"))}:12M:autoextend`,
+  };
+}
+
 export class JobMysqld {
   readonly account: NonNullable<JobMysqldConfig["account"]>;
   private readonly errorLines: string[] = [];
@@ -167,6 +187,7 @@ export class JobMysqld {
   private constructor(
     private readonly child: ChildProcess,
     private readonly runDirectory: string,
+    private readonly temporaryDirectory: string,
     { signal, account = { user: "root", password: "" } }: JobMysqldConfig,
   ) {
     this.signal = signal;
@@ -255,6 +276,9 @@ export class JobMysqld {
     const [file = "", ...leading] = command;
     // The name is short because a socket path is limited to 107 characters.
     const runDirectory = await mkdtemp(join(tmpdir(), "copy-"));
+    const { temporaryFolder } = config;
+    const temporaryOptions =
+      temporaryFolder === undefined || isNew ? {} : await prepareTemporaryFolder(temporaryFolder, datadir);
     const all = {
       ...LOW_MEMORY_OPTIONS,
       ...ISOLATION_OPTIONS,
@@ -264,6 +288,7 @@ export class JobMysqld {
       ...keyringOptions,
       datadir,
       tmpdir: runDirectory,
+      ...temporaryOptions,
       socket: join(runDirectory, "s"),
     };
     const args = Object.entries(all)
@@ -277,7 +302,7 @@ export class JobMysqld {
       signal,
       killSignal: "SIGKILL",
     });
-    return new JobMysqld(child, runDirectory, config);
+    return new JobMysqld(child, runDirectory, all.tmpdir, config);
   }
 
   /** Returns false if mysqld has done no I/O for `idleMs`. @throws Error if it exits or rejects the account */
@@ -368,7 +393,8 @@ export class JobMysqld {
 
   private async cleanUp(): Promise<void> {
     await this.sessions.end().catch(() => undefined);
-    await rm(this.runDirectory, { recursive: true, force: true });
+    for (const folder of [this.runDirectory, this.temporaryDirectory])
+      await rm(folder, { recursive: true, force: true });
   }
 
   private buildError(problem: string, exitStatus: string): Error {

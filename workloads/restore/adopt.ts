@@ -7,6 +7,8 @@ import { join } from "node:path";
 import type { AdoptSnapshotConfig } from "../../api/wire/snapshots";
 import type { RestoredAccounts } from "../../api/wire/backups";
 import type { GtidText } from "../../api/mysql/gtid";
+import { isDatadirEncrypted } from "../../lib/keyring/volume";
+import { assertMayCopyFiles } from "../job/plainFiles";
 import { listDataDirectory } from "../repository/backups/tar";
 import { buildJobMysqldConfig, readMysqldBinaryVersion } from "../job/mysqld";
 import { commitRestoredDatadir, readRestoreMarker, getPartialDatadir } from "../dataDirectory/restoreMarker";
@@ -58,6 +60,7 @@ export async function adoptSnapshotVolume(
   const datadir = await locateDataDirectory(data);
   if (datadir === undefined)
     throw new Error(`${path} contains no data directory of MySQL 8.0 or newer: ${DICTIONARY} was not found`);
+  assertMayCopyFiles({ name: path, isEncrypted: await isDatadirEncrypted(datadir) }, config);
   dependencies.progress.startPhase("checking");
   await takeOverSnapshotVolume(data, partial, datadir);
   await runCrashRecovery(mysqld, partial, { options });

@@ -33,6 +33,7 @@ import { readReplicationCredentials } from "../job/credentials";
 import type { BackupJobDependencies } from "../job/dependencies";
 import { findOptionDifferences, reviewRestoredData } from "../dataDirectory/reviewData";
 import { reportFindings } from "../job/differences";
+import { assertMayCopyFiles } from "../job/plainFiles";
 
 export interface ClusterCloneResult extends RestoredAccounts {
   readonly path: string;
@@ -74,6 +75,7 @@ export async function cloneCluster(
     const input = { mysqld, config: { ...config, scratch }, account, donor, progress };
     try {
       assertSameSeries(donor.version, version);
+      assertMayCopyFiles({ name: "the source cluster", isEncrypted: donor.isEncrypted }, config);
       reportFindings(findOptionDifferences(donor.dataOptions, config), config, dependencies.progress);
       await cloneIntoDirectory(partial, input);
     } finally {

@@ -47,6 +47,7 @@ import { getBackupDataOptions } from "../repository/catalog/options";
 import type { DataOptions } from "../../api/mysql/dataOptions";
 import { findOptionDifferences, reviewRestoredData } from "../dataDirectory/reviewData";
 import { reportFindings, type DataFinding } from "../job/differences";
+import { assertMayCopyFiles } from "../job/plainFiles";
 import { splitIntoOptionRuns } from "./replay/optionRuns";
 
 export interface PhysicalRestoreResult extends StoredPhysicalBackup, RestoredAccounts {
@@ -107,12 +108,16 @@ export async function restorePhysicalBackup(
   }
 }
 
-/** @throws Error if the data needs another key, or will differ in a way that the user has not accepted */
+/** @throws Error if the data is unencrypted or needs another key, or will differ in a way that the user has not accepted */
 export async function reviewRestorePlan(
   plan: RestorePlan,
   config: RestoreJobConfig,
   progress: BackupJobDependencies["progress"],
 ): Promise<void> {
+  assertMayCopyFiles(
+    { name: `backup ${plan.path}`, isEncrypted: plan.manifest.closedBy !== undefined },
+    config,
+  );
   await assertDataKeyMatches(plan.path, plan.manifest, config.encryption);
   const findings = [
     ...findUnarchivedCommits(plan, config),

@@ -26,6 +26,18 @@ test("a new clone of a source that runs a later series fails before it copies an
   expect([harness.jobs(), harness.listAgentRequests]).toEqual([[], []]);
 });
 
+test("a new clone of the source is told which differences the restore accepts", async () => {
+  harness = new RestoreTestHarness();
+  await harness.createReadyCluster({ backup: SAMPLE_BACKUP_STORES });
+  addRemoteCluster(harness);
+  harness.applySpec({ ...harness.cluster().spec, replicaOf: { cluster: "shop", namespace: "east" } });
+  const acceptDifferences = ["plainFiles"] as const;
+  harness.createRestore("back", { followed: true, store: undefined, path: undefined, acceptDifferences });
+  await harness.reconcileTimes(3);
+  const config = harness.jobs()[0]?.spec?.template.metadata?.annotations?.[ANNOTATION.job];
+  expect(JSON.parse(config ?? "{}")).toMatchObject({ follows: true, acceptDifferences });
+});
+
 test("the data is prepared with the instance's image while its upgrade is pending", async () => {
   harness.applySpec({ ...harness.cluster().spec, version: "9.7" });
   harness.cluster().metadata.annotations![ANNOTATION.upgradeChecked] = "9.7";

@@ -295,8 +295,11 @@ async function createJobOnMemberVolume(
   const { cluster, settings, kube, name } = context;
   const { instance = "" } = restore.status ?? {};
   const { clonePlan } = source;
+  const { acceptDifferences } = restore.spec;
   const config = {
-    ...(clonePlan?.config ?? buildRestoreJobConfig(context, restore, source)),
+    ...(clonePlan
+      ? { ...clonePlan.config, ...(acceptDifferences && { acceptDifferences }) }
+      : buildRestoreJobConfig(context, restore, source)),
     ...(await requestArchiveUpload(context, { to: restore.spec.to, path: source.path })),
     data: POD_PATHS.data,
     beside: true,

@@ -86,7 +86,12 @@ clusterTest(
 clusterTest(
   "an encrypted replica cluster of a group is promoted, and the plain group stops replicating",
   async () => {
-    await applyCluster(GREY, { instances: 1, ...ENCRYPTED, replicaOf: buildSourceReference(GREEN) });
+    await applyCluster(GREY, {
+      instances: 1,
+      ...ENCRYPTED,
+      acceptDifferences: ["plainFiles"],
+      replicaOf: buildSourceReference(GREEN),
+    });
     await waitUntilReplicating(GREY);
     await runWithWritersOnBothSites(
       [

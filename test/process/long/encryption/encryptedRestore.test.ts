@@ -2,11 +2,13 @@
  * Tests point-in-time recovery and a reverted in-place restore of an encrypted cluster. Neither the store nor
  * a volume may contain plain text.
  */
-import { writeFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { copyFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { scanBinlogFile } from "../../../../agent/binlog/scan";
+import type { RestoreJobConfig } from "../../../../api/wire/backups";
 import { KeyringManager } from "../../../../lib/keyring/manager";
 import { LoopbackService } from "../../../kit/applications/service";
 import { startClusterArchiver, ArchiverProcess } from "../../../kit/backup/archiveJob";
@@ -20,9 +22,10 @@ import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/clu
 import { waitUntil } from "../../../kit/waits";
 import { readKeyringSealingKeyId } from "../../../kit/backup/keyringStatus";
 import { InPlaceRestoreDriver } from "../../../kit/backup/inPlaceRestoreDriver";
-import { findFilesContainingText } from "../../../kit/backup/plainTextSearch";
+import { findFilesContainingText, PlainTextWatcher } from "../../../kit/backup/plainTextSearch";
 import { UniqueIdWriter } from "../../../kit/clients/loopbackWriters";
 import { initialiseForWriters, openPrimaryService, startRelaxedCluster } from "../../../kit/loopback/steps";
+import { runAsAgent } from "../../../kit/loopback/sessions";
 import { takeTestBackup } from "../../../kit/backup/jobAssertions";
 
 const [FIRST_KEY, SECOND_KEY] = ["first key, long enough", "second key, long enough"];
@@ -75,7 +78,24 @@ const countRowsByLabel = async (instance: LoopbackInstance): Promise<number[]> =
 let written: number[] = [];
 let restoreDriver: InPlaceRestoreDriver;
 
-test("point-in-time recovery of an encrypted cluster restores exactly the rows before the target", async () => {
+/** Also returns the files on the volume and in the scratch space that held plain rows at any time. */
+async function restoreToNewVolume(request: Partial<RestoreJobConfig>) {
+  const directory = mkdtempSync(join(cluster.directory, "job-"));
+  const watcher = new PlainTextWatcher(TEXT);
+  watcher.watch(directory);
+  const config = prepareRestoreJobConfig(cluster, {
+    store: store(),
+    path: cluster.intent.clusterId,
+    data: join(directory, "volume"),
+    key,
+    encryption: buildJobEncryptionConfig(cluster, "restore"),
+    ...request,
+  });
+  const { result } = await startBackupJobProcess(directory, "restore", config).exit;
+  return { result, data: config.data, plainFiles: await watcher.close() };
+}
+
+test("point-in-time recovery restores exactly the rows before the target, and never writes them in plain text", async () => {
   const early = (await countRowsByLabel(stagingInstance))[0] ?? 0;
   const later = await write("later");
   const [row] = await stagingInstance.sql("SELECT DATE_FORMAT(UTC_TIMESTAMP(6), '%Y-%m-%dT%H:%i:%s.%fZ') at");
@@ -83,18 +103,9 @@ test("point-in-time recovery of an encrypted cluster restores exactly the rows b
   await archive.waitForTransactionsOf(stagingInstance);
   expect(await findFilesContainingText(store().path, TEXT)).toEqual([]);
 
-  const data = join(cluster.directory, "volume");
-  const config = prepareRestoreJobConfig(cluster, {
-    store: store(),
-    path: cluster.intent.clusterId,
-    data,
-    key,
-    to: { time: String(row?.["at"]) },
-    encryption: buildJobEncryptionConfig(cluster, "restore"),
-  });
-  const { result } = await startBackupJobProcess(cluster.directory, "restore", config).exit;
+  const { result, data, plainFiles } = await restoreToNewVolume({ to: { time: String(row?.["at"]) } });
   expect(result).toMatchObject({ restoredTo: expect.stringMatching(/Z$/) });
-  expect(await findFilesContainingText(data, TEXT)).toEqual([]);
+  expect(plainFiles).toEqual([]);
   const clusterId = "7d3c1a52-0000-4000-8000-000000000213";
   const restored = await startRelaxedCluster({
     subnet: 213,
@@ -109,6 +120,35 @@ test("point-in-time recovery of an encrypted cluster restores exactly the rows b
   } finally {
     await restored.close();
   }
+});
+
+test("a replayed index build sorts in memory, and uses the disk only if the user accepts plain files", async () => {
+  await runAsAgent(
+    await cluster.waitForPrimary(),
+    "CREATE TABLE app.notes (id INT AUTO_INCREMENT PRIMARY KEY, note VARCHAR(700) CHARSET latin1)",
+    `INSERT INTO app.notes (note) WITH RECURSIVE numbers (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers WHERE n < 140)
+      SELECT CONCAT('${TEXT}', RAND(), REPEAT('x', 600)) FROM numbers a, numbers b`,
+    "ALTER TABLE app.notes ADD KEY (note)",
+  );
+  await archive.waitForTransactionsOf(await cluster.waitForPrimary());
+  const to = { latest: true } as const;
+  const isRestored = { restoredTo: expect.any(String) as string };
+  expect(await restoreToNewVolume({ to })).toMatchObject({ result: isRestored, plainFiles: [] });
+
+  const encryption = buildJobEncryptionConfig(cluster, "small");
+  mkdirSync(encryption.folder);
+  execFileSync("mount", ["-t", "tmpfs", "-o", "size=20m", "tmpfs", encryption.folder]);
+  onTestFinished(() => void execFileSync("umount", [encryption.folder]));
+  expect(await restoreToNewVolume({ to, encryption })).toMatchObject({
+    result: {
+      error: expect.stringContaining("Raise spec.backup.job.memoryLimit"),
+      differences: ["plainFiles"],
+    },
+    plainFiles: [],
+  });
+  const accepted = await restoreToNewVolume({ to, encryption, acceptDifferences: ["plainFiles"] });
+  expect(accepted.result).toMatchObject(isRestored);
+  expect(accepted.plainFiles.map((file) => /#\d+$/.test(file))).toContain(true);
 });
 
 /** Checks whether the active data directory's keyring can decrypt the binary log. */

@@ -3,10 +3,11 @@
  * encryption setting, a physical backup needs its key, and single databases can be restored into a running
  * cluster.
  */
-import { mkdirSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { buildBackupPath, type DumpJobConfig, type InitJobConfig } from "../../../../api/wire/backups";
+import { isDatadirEncrypted } from "../../../../lib/keyring/volume";
 import { LoopbackService } from "../../../kit/applications/service";
 import {
   getDirectoryStore,
@@ -98,13 +99,14 @@ async function backUp(cluster: LoopbackCluster, method: "backup" | "dump"): Prom
 }
 
 /** Restores a backup onto a volume with the encryption settings of `to`. */
-async function restoreVolume(to: LoopbackCluster, from: LoopbackCluster, path: string) {
+async function restoreVolume(to: LoopbackCluster, from: LoopbackCluster, path: string, request: object = {}) {
   const data = join(to.directory, `volume-${path.slice(-8)}-${from.options.subnet}`);
   const config = prepareRestoreJobConfig(to, {
     store: getDirectoryStore(from),
     path,
     data,
     ...jobKeys(to, "restore"),
+    ...request,
   });
   return { data, ...(await startBackupJobProcess(to.directory, "restore", { ...config, clients }).exit) };
 }
@@ -153,6 +155,7 @@ test("a dump of an encrypted cluster loads into both encrypted and unencrypted c
 test("a dump of an unencrypted cluster is encrypted when loaded into an encrypted one", async () => {
   const { data, ...ended } = await restoreVolume(encrypted, plain, await backUp(plain, "dump"));
   expect(ended).toMatchObject(done);
+  expect(await isDatadirEncrypted(join(data, "mysql")), "the tablespace with the accounts").toBe(true);
   expect(await findFilesContainingText(data, TEXT)).toEqual([]);
   await withRestoredCluster(encrypted, data, assertEncrypted);
 });
@@ -165,7 +168,31 @@ test("restoring an encrypted physical backup without its key fails and gives the
   });
 });
 
-test("an unencrypted physical backup is fully encrypted before clients can connect", async () => {
+const REFUSED = {
+  code: 1,
+  result: {
+    error: expect.stringContaining("is not encrypted, so its files") as string,
+    differences: ["plainFiles"],
+  },
+};
+
+test("an encrypted cluster refuses to clone an unencrypted one, or to adopt its snapshot", async () => {
+  const source = await plain.waitForPrimary();
+  const data = join(encrypted.directory, "volume-copied");
+  mkdirSync(data);
+  const config = {
+    ...prepareBackupJobConfig(plain, source, { store: getDirectoryStore(plain), uid: "33333333" }),
+    ...jobKeys(encrypted, "copy"),
+    data,
+  };
+  expect(await startBackupJobProcess(encrypted.directory, "clone", config).exit).toEqual(REFUSED);
+  expect(readdirSync(data)).toEqual([]);
+  cpSync(join(source.directory, "data/mysql/mysql.ibd"), join(data, "mysql/mysql.ibd"));
+  const adoption = { ...config, snapshot: "taken", options: {} };
+  expect(await startBackupJobProcess(encrypted.directory, "adopt", adoption).exit).toEqual(REFUSED);
+});
+
+test("an unencrypted physical backup needs consent, and is then encrypted before clients can connect", async () => {
   await run(
     plain,
     "CREATE TABLESPACE together ADD DATAFILE 'together.ibd'",
@@ -177,7 +204,16 @@ test("an unencrypted physical backup is fully encrypted before clients can conne
     "CREATE TABLE closed.t (id INT PRIMARY KEY)",
     "ALTER DATABASE closed READ ONLY = 1",
   );
-  const { data, ...ended } = await restoreVolume(encrypted, plain, await backUp(plain, "backup"));
+  const path = await backUp(plain, "backup");
+  const refused = await restoreVolume(encrypted, plain, path, { acceptDifferences: ["all"] });
+  expect(refused).toMatchObject({
+    ...REFUSED,
+    result: { ...REFUSED.result, differences: ["all", "plainFiles"] },
+  });
+  expect(readdirSync(refused.data)).toEqual([]);
+  const { data, ...ended } = await restoreVolume(encrypted, plain, path, {
+    acceptDifferences: ["plainFiles"],
+  });
   expect(ended).toMatchObject(done);
   await withRestoredCluster(encrypted, data, async (first) => {
     await assertEncrypted(first);
@@ -189,7 +225,7 @@ test("an unencrypted physical backup is fully encrypted before clients can conne
   });
 });
 
-test("bootstrap SQL is encrypted even when it specifies ENCRYPTION='N'", async () => {
+test("a bootstrap removes ENCRYPTION='N' from a dump, and rejects it in handwritten SQL", async () => {
   const folder = join(encrypted.directory, "sql");
   mkdirSync(folder);
   const dump = [
@@ -214,6 +250,10 @@ test("bootstrap SQL is encrypted even when it specifies ENCRYPTION='N'", async (
     encryption: buildJobEncryptionConfig(encrypted, "init"),
     mysqld: [writeMysqldWrapperScript(encrypted.directory, encrypted.mysqlPackage)],
   };
+  writeFileSync(join(folder, "written.sql"), "CREATE TABLE shop.own (id INT PRIMARY KEY) ENCRYPTION='N';\n");
+  const { result } = await startBackupJobProcess(encrypted.directory, "init", config).exit;
+  expect(result.error).toMatch(/written\.sql, line 1: .*encryption/i);
+  rmSync(join(folder, "written.sql"));
   expect(await startBackupJobProcess(encrypted.directory, "init", config).exit).toEqual({
     code: 0,
     result: {},
