@@ -1837,7 +1837,7 @@ spec:
                             description: "Key in the Secret that holds the encryption key, which must be at least 16 bytes long. During a rotation, put the previous value in <key>.former.",
                           }
                     binlog:
-                      { type: boolean, default: true, description: Encrypts the binary and relay logs too. }
+                      { type: boolean, default: true, description: Deprecated. Binary and relay logs are always encrypted. }
                 keyProvider:
                   type: object
                   description: >-

@@ -775,7 +775,7 @@ export interface MySQLClusterSpecEncryptionKeyring {
 export interface MySQLClusterSpecEncryption {
   /** Secret or file with the key that encrypts all other keys. The data cannot be recovered without it. */
   readonly keyring: MySQLClusterSpecEncryptionKeyring;
-  /** Encrypts the binary and relay logs too. Default: true. */
+  /** Deprecated. Binary and relay logs are always encrypted. Default: true. */
   readonly binlog?: boolean;
 }
 
