@@ -321,6 +321,7 @@ spec:
                       observedGeneration: { type: integer, format: int64, description: "The metadata.generation that this condition describes." }
                 name: { type: string, maxLength: 32, description: Name of the account in MySQL. }
                 replicatedFrom: { type: string, maxLength: 253, description: "On a replica cluster: the source cluster, which manages the account until a promotion." }
+                outdatedGeneration: { type: integer, description: "The generation of a spec that allows more than the account has at the source cluster. After a promotion, the account is locked until the spec changes." }
                 counterpart: { type: string, maxLength: 317, description: "On a replica cluster: the source's MySQLUser, as namespace/name, from which this one takes over in a promotion." }
                 hosts:
                   type: array

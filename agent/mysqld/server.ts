@@ -2,6 +2,7 @@
  * The agent's handle on its mysqld. It starts and kills the process through the supervisor, keeps one session
  * per purpose, and holds the state that the actions share.
  */
+import type { DesiredAccounts } from "../../api/wire/users";
 import { existsSync } from "node:fs";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -155,6 +156,8 @@ export class MysqldServer {
   hasRootConflict = false;
   /** This agent has tried to provision the accounts from the Secrets. */
   hasProvisioned = false;
+  /** Returns what the controller has declared in the current term. */
+  getDeclaredAccounts: () => DesiredAccounts | undefined = () => undefined;
   /** The user's own size limit for one commit, in bytes (commitLimit.ts). */
   userCommitLimitBytes: number | undefined;
   /** The options that the intent sets, which the mounted my.cnf may not show yet. */

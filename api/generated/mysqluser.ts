@@ -108,6 +108,8 @@ export interface MySQLUserStatus {
   readonly name?: string;
   /** On a replica cluster: the source cluster, which manages the account until a promotion. */
   readonly replicatedFrom?: string;
+  /** The generation of a spec that allows more than the account has at the source cluster. After a promotion, the account is locked until the spec changes. */
+  readonly outdatedGeneration?: number;
   /** On a replica cluster: the source's MySQLUser, as namespace/name, from which this one takes over in a promotion. */
   readonly counterpart?: string;
   /** Hosts for which the account exists. */

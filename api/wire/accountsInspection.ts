@@ -5,7 +5,6 @@
 import { passwordHashesSchema } from "./passwords";
 import {
   booleanSchema,
-  enumSchema,
   listSchema,
   maybe,
   nameSchema,
@@ -15,7 +14,7 @@ import {
   truncatedStringSchema,
   type InferMessage,
 } from "./schema";
-import { DESIRED_DATABASE, PASSWORD_POLICY, USER_DECLARATION } from "./users";
+import { BUILT_IN_SECRET, DESIRED_DATABASE, PASSWORD_POLICY, USER_DECLARATION } from "./users";
 
 export const ACCOUNTS_INSPECTION_REQUEST_SCHEMA = objectSchema({
   clusterId: nameSchema,
@@ -26,6 +25,8 @@ export const ACCOUNTS_INSPECTION_REQUEST_SCHEMA = objectSchema({
   roles: maybe(listSchema(nameSchema)),
   policy: maybe(PASSWORD_POLICY),
   withInventory: trueOrAbsentSchema,
+  /** The user names in the application and root Secrets. */
+  logins: maybe(listSchema(objectSchema({ secret: BUILT_IN_SECRET, name: stringSchema }))),
 });
 export type AccountsInspectionRequest = InferMessage<typeof ACCOUNTS_INSPECTION_REQUEST_SCHEMA>;
 
@@ -39,6 +40,8 @@ const INSPECTED_OBJECT = objectSchema({
   recordedOwner: maybe(boundedName),
   /** What applying the declaration would change. */
   changes: maybe(truncatedStringSchema(1_024)),
+  /** Applying the declaration would give the account access that it does not have. */
+  addsAccess: trueOrAbsentSchema,
   /** The account's password hashes. Absent if Porpoise did not set them, or if the password has expired. */
   hashes: maybe(passwordHashesSchema(1)),
   /** The certificate subject that the account requires. */
@@ -47,12 +50,28 @@ const INSPECTED_OBJECT = objectSchema({
 });
 export type InspectedObject = InferMessage<typeof INSPECTED_OBJECT>;
 
+const INSPECTED_LOGIN = objectSchema({
+  secret: BUILT_IN_SECRET,
+  /** The password hashes of the account in the request, the current one first. Empty if it does not exist. */
+  hashes: listSchema(stringSchema),
+  /** The source's Secret, which may name another account. */
+  shared: maybe(
+    objectSchema({
+      sealed: stringSchema,
+      hashes: listSchema(stringSchema),
+      /** It was stored after that account's password last changed. */
+      isNewer: booleanSchema,
+    }),
+  ),
+});
+export type InspectedLogin = InferMessage<typeof INSPECTED_LOGIN>;
+
 const ACCOUNT_INVENTORY = objectSchema({
   /** The names of all accounts and databases that have a recorded owner. */
   accounts: listSchema(boundedName),
   databases: listSchema(boundedName),
   /** The cluster's own Secrets whose login MySQL does not accept. */
-  rejectedSecrets: listSchema(enumSchema("app", "root")),
+  rejectedSecrets: listSchema(BUILT_IN_SECRET),
 });
 export type AccountInventory = InferMessage<typeof ACCOUNT_INVENTORY>;
 
@@ -63,5 +82,6 @@ export const ACCOUNTS_INSPECTION_SCHEMA = objectSchema({
   users: listSchema(INSPECTED_OBJECT),
   databases: listSchema(INSPECTED_OBJECT),
   inventory: maybe(ACCOUNT_INVENTORY),
+  logins: maybe(listSchema(INSPECTED_LOGIN)),
 });
 export type AccountsInspection = InferMessage<typeof ACCOUNTS_INSPECTION_SCHEMA>;

@@ -504,7 +504,7 @@ export interface ApplicationNames {
 export type AccountLockScope = "all" | "managed";
 
 /** What a Job reports about the accounts in the data. */
-export type RestoredAccounts = Pick<RestoredDataMarker, "accounts" | "locks" | "application">;
+export type RestoredAccounts = Pick<RestoredDataMarker, "accounts" | "locks" | "follows" | "application">;
 
 // Files for the agent of a restored cluster
 
@@ -530,6 +530,8 @@ export interface RestoredDataMarker {
   readonly accounts?: readonly string[];
   /** The accounts that the agent locks before it opens the data. Absent unless they are another cluster's. */
   readonly locks?: AccountLockScope;
+  /** The data is for a new replica cluster, which keeps the source's root and application passwords. */
+  readonly follows?: true;
   readonly application?: ApplicationNames;
   /** The warnings about the data, for the same purpose. */
   readonly warnings?: readonly string[];

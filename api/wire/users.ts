@@ -42,6 +42,21 @@ const DESIRED_LOGIN = objectSchema({
 });
 export type DesiredLogin = InferMessage<typeof DESIRED_LOGIN>;
 
+export const BUILT_IN_SECRET = enumSchema("app", "root");
+export type BuiltInSecret = InferMessage<typeof BUILT_IN_SECRET>;
+
+/** The application or root Secret of a cluster that has, or once had, a second site (docs/adr/0058). */
+const DESIRED_SECRET = objectSchema({
+  secret: BUILT_IN_SECRET,
+  /** The user name. */
+  name: nameSchema,
+  /** A promoted cluster applies its mounted Secret only if it has this fingerprint (api/mysql/loginFingerprint.ts). */
+  fingerprint: nameSchema,
+  /** The encrypted login for replica clusters. If absent, the stored one is kept. */
+  sealed: maybe(nameSchema),
+});
+export type DesiredSecret = InferMessage<typeof DESIRED_SECRET>;
+
 /** The policy applies to declared users and to accounts created directly in MySQL. */
 export const PASSWORD_POLICY = objectSchema({
   minLength: maybe(countSchema),
@@ -166,5 +181,6 @@ export const DESIRED_ACCOUNTS_SCHEMA = objectSchema({
   /** MySQL Router may accept plain-text logins, and has to know which accounts require TLS. */
   behindRouter: trueOrAbsentSchema,
   logins: maybe(listSchema(DESIRED_LOGIN)),
+  secrets: maybe(listSchema(DESIRED_SECRET)),
 });
 export type DesiredAccounts = InferMessage<typeof DESIRED_ACCOUNTS_SCHEMA>;

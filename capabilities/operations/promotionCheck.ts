@@ -182,7 +182,7 @@ function listSecretProblems({ cluster, inventory }: CheckSituation): string[] {
   if (typeof inventory === "string") return [`The accounts could not be read: ${inventory}.`];
   return inventory.rejectedSecrets.map(
     (account) =>
-      `MySQL rejects the login in Secret ${resourceNames[`${account}Secret`](cluster.metadata.name)}, and a promotion would replace the source's login with it. Copy the source's values into the Secret.`,
+      `MySQL rejects the login in Secret ${resourceNames[`${account}Secret`](cluster.metadata.name)}, so applications that use it could not log in after a promotion. Copy the source's values into the Secret.`,
   );
 }
 

@@ -142,7 +142,7 @@ export class BuiltInHistory {
       members: { writer: await primary.status() },
     } as unknown as ReconcileContext;
     const isApplied = (hash: string): boolean => controller.hasAppliedHash(hash);
-    const { secrets } = await withdrawCompromisedLogins(context, { isApplied, isReplica: false });
+    const { secrets } = await withdrawCompromisedLogins(context, { isApplied });
     controller.builtInLogins = await rotateBuiltInPasswords({ ...context, secrets }, isApplied, this.tracker);
   }
 

@@ -6,7 +6,12 @@ const accounts = ["report@%"];
 test.each([
   ["a new cluster with older data locks every account", {}, false, { accounts: [], locks: "all" }],
   ["a new cluster with the latest data keeps those made in SQL", {}, true, { accounts, locks: "managed" }],
-  ["a replica cluster keeps the accounts of its source", { follows: true }, false, { accounts }],
+  [
+    "a replica cluster keeps the accounts of its source",
+    { follows: true },
+    false,
+    { accounts, follows: true },
+  ],
   ["a rebuilt member keeps the accounts of its cluster", { joins: true }, false, { accounts }],
   ["an in-place restore leaves the accounts to the swap", { beside: true }, false, { accounts }],
 ])("%s", (_, config, isLatest, expected) => {

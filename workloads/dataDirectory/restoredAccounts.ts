@@ -31,7 +31,8 @@ interface CopiedAccounts {
 export function decideAccountLocks(
   { beside, joins, follows }: Pick<RestoreJobConfig, "beside" | "joins" | "follows">,
   { accounts = [], isLatest = false }: CopiedAccounts,
-): Required<Pick<RestoredAccounts, "accounts">> & Pick<RestoredAccounts, "locks"> {
-  if (beside === true || joins === true || follows === true) return { accounts };
+): Required<Pick<RestoredAccounts, "accounts">> & Pick<RestoredAccounts, "locks" | "follows"> {
+  if (beside === true || joins === true) return { accounts };
+  if (follows === true) return { accounts, follows };
   return isLatest ? { accounts, locks: "managed" } : { accounts: [], locks: "all" };
 }

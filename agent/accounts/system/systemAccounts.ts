@@ -47,6 +47,7 @@ import {
 } from "../../mysqld/credentials/accountDigests";
 import { syncSecretToMysqld } from "../../mysqld/credentials/secretSync";
 import type { MysqlCredentials, AccountSecrets } from "../../mysqld/options";
+import { listUnconfirmedSecrets } from "./confirmedSecrets";
 import { buildKillProcedures } from "./killProcedures";
 import { buildLinkAccountStatements, READ_ACTIVE_LINK_ACCOUNT } from "./linkAccount";
 import { watchForShadowingAccounts } from "./shadowingAccounts";
@@ -106,7 +107,8 @@ export function startSystemAccountSync(
       const accounts = listSystemAccounts(await secrets(), rootHosts).map((one) => [one.name, one.content]);
       // An option may require other grants.
       const settings = [server.allowsRemoteRoot, server.options.restrictsBinlogClients?.()];
-      const wanted = JSON.stringify([accounts, await server.userConfig(), settings]);
+      const confirmed = server.getDeclaredAccounts()?.secrets?.map(({ fingerprint }) => fingerprint);
+      const wanted = JSON.stringify([accounts, await server.userConfig(), settings, confirmed]);
       return `${term} ${requests} ${createHash("sha256").update(wanted).digest("hex")}`;
     },
     async apply() {
@@ -166,7 +168,12 @@ async function provision(server: MysqldServer, mayHaveStaleSecret: boolean): Pro
     await assertReplicasCanAcknowledge(server, session);
     await read(statement);
   };
-  const { secrets, reservedNames } = await withoutReservedNames(session, await options.secrets());
+  const { secrets: mounted, reservedNames } = await withoutReservedNames(session, await options.secrets());
+  const unconfirmed = await listUnconfirmedSecrets(server, session, mounted);
+  const secrets = { ...mounted, ...Object.fromEntries(unconfirmed.map((secret) => [secret, undefined])) };
+  failures.push(
+    ...unconfirmed.map((secret) => `${secret}: the controller has not confirmed this Secret yet`),
+  );
   server.reservedNames = reservedNames;
   failures.push(...reservedNames.map(({ secret, key, name }) => `${secret}: the ${key} ${name} is reserved`));
   const { revokes } = await session.row("SELECT @@global.partial_revokes revokes", QUERY_TIMEOUT_MS);
@@ -177,6 +184,7 @@ async function provision(server: MysqldServer, mayHaveStaleSecret: boolean): Pro
   const isLinkActive = (await read(READ_ACTIVE_LINK_ACCOUNT)).length > 0;
   const accounts = listSystemAccounts(secrets, options.rootHosts, { partialRevokes, isLinkActive });
   await attempt("remote root access", async () => {
+    if (unconfirmed.includes("root") && server.allowsRemoteRoot === true) return;
     const remote = await reconcileRootAccess(server, secrets, { read, change });
     accounts.push(...remote.accounts);
     failures.push(...remote.problems);

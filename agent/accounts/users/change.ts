@@ -6,6 +6,8 @@ export interface PrivilegeChange {
   readonly scope: string;
   /** For the status, such as "SELECT on shop.orders". */
   readonly text: string;
+  /** With CREATE, the grant succeeds even if its table does not exist. */
+  readonly includesCreate?: true;
 }
 
 /** A statement that moves mysqld towards the declared state. */

@@ -30,6 +30,7 @@ import { parseGrantTableRows, buildSelectGrantTablesSql } from "./mysqlAccounts"
 import { NO_SUCH_TABLE } from "../../mysqld/withdrawal/table";
 import { READ_OUTDATED_ROUTER_REQUIRE, planRouterRequireChanges } from "./routerRequire";
 import { planPasswordPolicyChanges, SELECT_UNDECLARED_ACCOUNTS_SQL } from "./passwordPolicy";
+import { planSealedSecrets } from "./sealedSecrets";
 
 const QUERY_TIMEOUT_MS = 30_000;
 const READ_DATABASE_NAMES =
@@ -74,11 +75,12 @@ export async function detectAccountDrift(
     ...(desired.logins ?? []).map((one) => [`login ${one.owner}`, digest(one)] as const),
   ]);
   const changes = [
+    ...(await planSealedSecrets(session, desired.secrets)),
     ...users.undeclaredChanges,
     ...(desired.behindRouter ? await compareRouterRequire(server, session) : []),
   ];
   const others = changes.length === 0 ? [] : [{ owner: "", shouldBeAbsent: false, changes, key: POLICY }];
-  digests.set(POLICY, digest(desired.policy ?? {}));
+  digests.set(POLICY, digest([desired.policy, desired.secrets]));
   return {
     users: users.plans,
     databases,
@@ -98,7 +100,7 @@ async function compareRouterRequire(
 
 const digest = (value: object): string => createHash("sha1").update(JSON.stringify(value)).digest("base64");
 
-/** Key of the changes that belong to no object: the password policy, closed definers and MySQL Router's attribute. */
+/** Key of the changes that belong to no object: the password policy, sealed Secrets, closed definers and MySQL Router's attribute. */
 const POLICY = "policy";
 
 interface UserDrift {

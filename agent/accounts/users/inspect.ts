@@ -2,6 +2,7 @@
 import { isStreamingUsername } from "../../../api/mysql/binlogAccount";
 import { CLOSED_ATTRIBUTE } from "../../../api/mysql/initialData";
 import { matchesPasswordHash } from "../../../api/mysql/passwordHash";
+import { quoteQualifiedName, quoteStringList } from "../../../api/mysql/quote";
 import type {
   AccountInventory,
   AccountsInspection,
@@ -24,7 +25,8 @@ import {
 import { planUserChanges, type UserPlanContext } from "./decide";
 import { normaliseAccountHosts } from "./desiredAccounts";
 import { createReservedNameCheck, readDatabaseNames, readDefiners, readUsers } from "./detectDrift";
-import { ACCOUNT_OWNER_ATTRIBUTE } from "./mysqlAccounts";
+import { ACCOUNT_OWNER_ATTRIBUTE, type ExistingMysqlAccount } from "./mysqlAccounts";
+import { inspectBuiltInLogins } from "./sealedSecrets";
 
 const QUERY_TIMEOUT_MS = 10_000;
 const SELECT_OWNED_ACCOUNTS_SQL = `SELECT DISTINCT user name FROM mysql.user WHERE JSON_CONTAINS_PATH(User_attributes, 'one', '$.metadata.${ACCOUNT_OWNER_ATTRIBUTE}') AND User_attributes->'$.metadata.${CLOSED_ATTRIBUTE}' IS NULL`;
@@ -32,10 +34,11 @@ const SELECT_OWNED_ACCOUNTS_SQL = `SELECT DISTINCT user name FROM mysql.user WHE
 /** @throws the server's error */
 export async function inspectDeclaredAccounts(
   server: MysqldServer,
-  { users, databases, roles, policy, withInventory }: AccountsInspectionRequest,
+  { users, databases, roles, policy, withInventory, logins }: AccountsInspectionRequest,
 ): Promise<Omit<AccountsInspection, "isWritable">> {
   const session = server.session("declared");
   const secrets = await server.options.secrets();
+  const [rootHost = "localhost"] = server.options.rootHosts;
   const context: UserPlanContext = {
     ...(await readUsers(session, users)),
     databases: await readDatabaseNames(session),
@@ -45,14 +48,46 @@ export async function inspectDeclaredAccounts(
     checkReservedName: createReservedNameCheck(secrets),
     policy,
   };
+  const existing = await readGrantTargets(session, users);
   return {
-    users: users.flatMap((user) => inspectUser(user, context) ?? []),
+    users: users.flatMap((user) => inspectUser(user, context, existing) ?? []),
     databases: await inspectDatabases(session, withStoredNames(databases, context)),
     inventory: withInventory && (await readInventory(session, secrets)),
+    logins: logins && (await inspectBuiltInLogins(session, logins, { app: "%", root: rootHost })),
   };
 }
 
-function inspectUser(user: DesiredUser, context: UserPlanContext): InspectedObject | undefined {
+interface GrantTargets {
+  /** In the syntax of GRANT. */
+  readonly tables: ReadonlySet<string>;
+  readonly roles: ReadonlySet<string>;
+}
+
+/** Returns those tables and roles of the users' declarations that exist. */
+async function readGrantTargets(session: MysqlSession, users: readonly DesiredUser[]): Promise<GrantTargets> {
+  const select = async (query: string, names: readonly string[]): Promise<readonly SqlRow[]> =>
+    names.length === 0 ? [] : session.query(`${query} IN (${quoteStringList(names)})`, QUERY_TIMEOUT_MS);
+  const tables = await select(
+    "SELECT table_schema db, table_name name FROM information_schema.tables WHERE table_name",
+    users
+      .flatMap(({ grants }) => grants.map(({ scope }) => scope.slice(scope.indexOf(".") + 1)))
+      .filter((name) => name !== "*"),
+  );
+  const roles = await select(
+    `SELECT user name FROM mysql.user WHERE host = '%' AND User_attributes->'$.metadata.${CLOSED_ATTRIBUTE}' IS NULL AND user`,
+    users.flatMap((user) => user.roles),
+  );
+  return {
+    tables: new Set(tables.map(({ db, name }) => quoteQualifiedName(String(db), String(name)))),
+    roles: new Set(roles.map(({ name }) => String(name))),
+  };
+}
+
+function inspectUser(
+  user: DesiredUser,
+  context: UserPlanContext,
+  existing: GrantTargets,
+): InspectedObject | undefined {
   const hosts = normaliseAccountHosts(user);
   const namesakes = [...context.accounts.values()].filter(
     (account) => account.user === user.name && !account.isClosed,
@@ -64,27 +99,47 @@ function inspectUser(user: DesiredUser, context: UserPlanContext): InspectedObje
   if (reserved !== undefined) return { owner: user.owner, changes: reserved };
   const { hashes, sealedLogin, binlogAccess } = found;
   const subject = found.tls.startsWith("/") ? found.tls : undefined;
+  const declared = {
+    ...user,
+    owner: found.owner ?? user.owner,
+    hashes,
+    subject,
+    binlogAccess,
+    compromisedAt: undefined,
+  };
   return {
     owner: user.owner,
     recordedOwner: found.owner,
-    changes: describePlan(
-      planUserChanges(
-        {
-          ...user,
-          owner: found.owner ?? user.owner,
-          hashes,
-          subject,
-          binlogAccess,
-          compromisedAt: undefined,
-        },
-        context,
-      ),
-    ),
+    changes: describePlan(planUserChanges(declared, context)),
+    addsAccess:
+      addsLogins(user, found, namesakes) || addsPrivileges(declared, context, existing) || undefined,
     hashes: hashes.every(isPasswordHash) ? hashes : undefined,
     subject,
     sealedLogin,
   };
 }
+
+function addsPrivileges(user: DesiredUser, context: UserPlanContext, existing: GrantTargets): boolean {
+  // The grant of a missing table or role waits at the source too, and the copies of a pattern's privileges for
+  // each database add nothing.
+  const roles = user.roles.filter((role) => existing.roles.has(role));
+  const asRole = roles.length < user.roles.length && { roles: new Set([user.name]) };
+  const { changes } = planUserChanges({ ...user, roles }, { ...context, databases: [], ...asRole });
+  return changes.some(
+    ({ grants }) =>
+      grants && (grants.scope.endsWith(".*") || grants.includesCreate || existing.tables.has(grants.scope)),
+  );
+}
+
+const addsLogins = (
+  user: DesiredUser,
+  found: ExistingMysqlAccount,
+  namesakes: readonly ExistingMysqlAccount[],
+): boolean =>
+  normaliseAccountHosts(user).some((host) => !namesakes.some((one) => one.host === host)) ||
+  (found.locked && !user.locked) ||
+  (found.tls !== "" && user.require === "none") ||
+  (found.tls !== "" && found.tls !== "ANY" && user.require === "ssl");
 
 async function inspectDatabases(
   session: MysqlSession,

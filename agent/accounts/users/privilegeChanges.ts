@@ -53,6 +53,7 @@ export const withGrantees = ({ user, host }: AccountName): WithdrawnAccount => (
 const describePrivileges = (scope: string, names: readonly string[]): PrivilegeChange => ({
   scope,
   text: `${names.join(", ")} on ${formatDeclaredScope(scope)}`,
+  ...(names.includes("CREATE") && { includesCreate: true }),
 });
 
 function planGrants(desired: MysqlAccountState, actual: AccountGrants): DeclaredStateChange[] {

@@ -91,6 +91,8 @@ export class DeclaredAccountsReconciler {
     private readonly onChanged: () => Promise<void> = () => Promise.resolve(),
   ) {
     this.enforcePasswordLength = createPasswordLengthEnforcer(server);
+    server.getDeclaredAccounts = () =>
+      this.declaration?.term === this.openTerm() ? this.declaration?.desired : undefined;
     setInterval(() => {
       this.attemptedDatabases.clear();
       void this.reconcile();

@@ -26,6 +26,17 @@ test("resets restored accounts to the Secrets' passwords and locks those that on
   expect(sql.at(-1)).toBe("DELETE FROM porpoise.account");
 });
 
+test("a replica cluster keeps the source's root and application passwords, whatever its Secrets say", () => {
+  const accounts = [
+    { user: "admin", host: "localhost", isLogin: 1 },
+    { user: "admin", host: "%", isLogin: 1, remote: 1 },
+  ];
+  const sql = buildResetRestoredAccountsSql(secrets, ["localhost"], accounts, { follows: true });
+  expect(sql.filter((one) => /'(root|app|admin)'@/.test(one))).toEqual([
+    "ALTER USER 'admin'@'%' ACCOUNT LOCK",
+  ]);
+});
+
 test("locks the restored remote root account until the primary sets this cluster's password", () => {
   const remote = { user: "root", host: "%", remote: 1 };
   const own = { user: "root", host: "10.%", remote: 0 };

@@ -21,20 +21,31 @@ import {
 } from "../sql";
 
 /** Selects the agent and root accounts, under the names that the source cluster's Secrets gave them. */
-export const SOURCE_CLUSTER_ACCOUNTS_QUERY = `SELECT user user, host host, ${IS_REMOTE_ROOT_SQL} remote FROM mysql.user WHERE ${IS_REMOTE_ROOT_SQL} OR user IN (SELECT SUBSTRING(name, LOCATE(':', name) + 1) FROM porpoise.account WHERE name LIKE 'root:%' OR name LIKE 'system:%')`;
+export const SOURCE_CLUSTER_ACCOUNTS_QUERY = `SELECT user user, host host, ${IS_REMOTE_ROOT_SQL} remote, user IN (SELECT SUBSTRING(name, LOCATE(':', name) + 1) FROM porpoise.account WHERE name LIKE 'root:%' OR name LIKE 'app:%') isLogin FROM mysql.user WHERE ${IS_REMOTE_ROOT_SQL} OR user IN (SELECT SUBSTRING(name, LOCATE(':', name) + 1) FROM porpoise.account WHERE name LIKE 'root:%' OR name LIKE 'system:%')`;
 
 /**
  * Sets the passwords from the current Secrets and discards secondary passwords. Administrators that only the
  * source cluster had are locked, not dropped, because they may be the definer of views and procedures.
  * `sourceAccounts` is the result of SOURCE_CLUSTER_ACCOUNTS_QUERY.
+ *
+ * With `follows`, the data is for a replica cluster. Its Secrets may have passwords that the source has replaced,
+ * so the local root account and the application's account stay as the source has them.
  */
 export function buildResetRestoredAccountsSql(
   secrets: AccountSecrets,
   rootHosts: readonly string[],
   sourceAccounts: readonly SqlRow[],
+  { follows = false } = {},
 ): string[] {
+  const reset = follows
+    ? resetAccounts(
+        { ...secrets, root: undefined, app: undefined },
+        rootHosts,
+        sourceAccounts.filter(({ remote, isLogin }) => Number(remote) === 1 || Number(isLogin) !== 1),
+      )
+    : resetAccounts(secrets, rootHosts, sourceAccounts);
   // Without the digests the primary provisions all accounts again.
-  return [...resetAccounts(secrets, rootHosts, sourceAccounts), "DELETE FROM porpoise.account"];
+  return [...reset, "DELETE FROM porpoise.account"];
 }
 
 /** Completes an in-place restore, after which all other accounts are already current. */

@@ -2,6 +2,7 @@
 import { readFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { AccountLockScope, RestoredDataMarker } from "../../../api/wire/backups";
+import { EXTERNAL_SERVER_ID } from "../../../api/wire/externalServer";
 import { POD_PATHS } from "../../../api/wire/paths";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import { compareAccountDigests, buildAccountDigestsQuery } from "./accountDigests";
@@ -51,7 +52,9 @@ async function replaceAccounts(server: MysqldServer): Promise<void> {
   const former = await server.session("control").query(SOURCE_CLUSTER_ACCOUNTS_QUERY);
   const locked = await readAccountLockScope(server);
   await runUnloggedOnFencedServer(server, [
-    ...buildResetRestoredAccountsSql(secrets, rootHosts, former),
+    ...buildResetRestoredAccountsSql(secrets, rootHosts, former, {
+      follows: !locked && (await isSourceCopy(server)),
+    }),
     ...(locked ? buildUnlockRootAndAppSql(secrets, rootHosts) : []),
   ]);
   log("applied this cluster's accounts to the restored data", { former, locked });
@@ -65,9 +68,21 @@ export async function readAccountLockScope({
   options: { hostState, paths },
 }: MysqldServer): Promise<AccountLockScope | undefined> {
   if (hostState.bootRecord.hasRestoredPasswords === true && (await areAccountsOutdated(paths))) return "all";
-  if (!hostState.isRestored) return undefined;
-  const marker = await readFile(join(dirname(paths.datadir), basename(POD_PATHS.restored)), "utf8");
-  return (JSON.parse(marker) as RestoredDataMarker).locks;
+  return hostState.isRestored ? (await readMarker(paths)).locks : undefined;
+}
+
+/** Whether the data was copied from the cluster that this one replicates from, for a bootstrap or a rejoin. */
+async function isSourceCopy({
+  options: { hostState, paths },
+  sourceCluster,
+}: MysqldServer): Promise<boolean> {
+  if (hostState.isRestored) return (await readMarker(paths)).follows === true;
+  return sourceCluster !== undefined && sourceCluster.clusterId !== EXTERNAL_SERVER_ID;
+}
+
+async function readMarker({ datadir }: { readonly datadir: string }): Promise<RestoredDataMarker> {
+  const text = await readFile(join(dirname(datadir), basename(POD_PATHS.restored)), "utf8");
+  return JSON.parse(text) as RestoredDataMarker;
 }
 
 /**

@@ -91,7 +91,12 @@ export async function reconcileCredentials(
     ...findCredentialSecretProblems({ root, app, system }),
     ...(sourceMismatch !== undefined && { sourceMismatch }),
   };
-  return { applicationHost: endpoint.host, secretProblems, loginSecrets: [storedApp, storedRoot] };
+  return {
+    applicationHost: endpoint.host,
+    secretProblems,
+    loginSecrets: [storedApp, storedRoot],
+    hasCopiedLogins: "password" in logins.app,
+  };
 }
 
 /** Returns the application's user name and database from `spec.bootstrap.init`. */

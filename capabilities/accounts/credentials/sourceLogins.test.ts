@@ -1,9 +1,12 @@
 /** Tests a replica cluster's logins through complete reconciles. */
 import { beforeEach, expect, test } from "vitest";
+import { hashMysqlPassword } from "../../../api/mysql/passwordHash";
 import type { Secret } from "../../../lib/kube/objects";
 import { buildSampleCluster } from "../../../test/kit/controller/fakes";
 import { OperationTestHarness } from "../../../test/kit/controller/operationHarness";
+import { createTestReconcilers } from "../../../test/kit/controller/reconcilers";
 import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
+import { ClusterAccountRegistry } from "../users/reconciler";
 
 let harness: OperationTestHarness;
 
@@ -38,6 +41,28 @@ test("a replica cluster copies the source's password into its app Secret and URL
   await reconcileInPhase("follows");
   expect(decodeSecretValue(app(), "password")).toBe("theirs");
   expect(decodeSecretValue(app(), "uri")).toMatch(/^mysql:\/\/app:theirs@/);
+});
+
+test.each([
+  ["keeps a copied password that has not been replicated yet", "older", true],
+  ["replaces a copied password that the source changed after the last copy", "newer", false],
+])("a promotion %s", async (_, replicated, isKept) => {
+  const reportAccount = (hashes: string[], isWritable: boolean): void => {
+    harness.agents.inspection = { isWritable, users: [], databases: [], logins: [{ secret: "app", hashes }] };
+  };
+  const accountRegistry = new ClusterAccountRegistry();
+  harness.dependencies = { ...harness.dependencies, reconcilers: createTestReconcilers({ accountRegistry }) };
+  const older = [hashMysqlPassword("older")];
+  reportAccount(older, false);
+  await reconcileInPhase("follows");
+  reportAccount(replicated === "older" ? older : [hashMysqlPassword(replicated)], true);
+  harness.agents.updateMember("shop-0", { site: { phase: "writes", epoch: 1, writer: "b" } });
+  harness.applySpec({ ...harness.cluster().spec, replicaOf: undefined });
+  await harness.reconcileTimes(3);
+  expect(decodeSecretValue(harness.kube.find<Secret>("Secret retail/shop-system"), "replicated-logins")).toBe(
+    "{}",
+  );
+  expect(decodeSecretValue(app(), "password") === "theirs").toBe(isKept);
 });
 
 test("a cluster keeps its own password while it accepts writes or the source does not trust it", async () => {

@@ -46,6 +46,7 @@ export async function readSourceLogins({
 }: ReconcileContext): Promise<SourceLogins> {
   const { metadata, spec, status } = cluster;
   // The link Secret is a snapshot that can become stale, so it is used only until the cluster is initialised.
+  // Later changes arrive with the data (users/builtInReplication.ts).
   if (replicatesFromRemoteCluster(spec) && !initialised && spec.replicaOf?.secretName !== undefined) {
     const linkSecret = await readSecret(kube, metadata.namespace, spec.replicaOf.secretName);
     return collectLogins((account, key) => decodeSecretValue(linkSecret, `${account}-${key}`));
@@ -91,5 +92,5 @@ export function describeLoginMismatch(
     .map((account) => secrets[account].metadata.name);
   return mismatched.length === 0
     ? undefined
-    : `The login in Secret ${mismatched.join(" and Secret ")} differs from the source cluster's. After a promotion it replaces the source's login on both clusters. Copy the source's values into the Secret to avoid this.`;
+    : `The login in Secret ${mismatched.join(" and Secret ")} differs from the source cluster's. Copy the source's values into the Secret, so that it works after a promotion.`;
 }

@@ -9,7 +9,6 @@ import { MYSQLDATABASE_KIND } from "../../../api/kinds/mysqldatabase";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { listGrants, MYSQLUSER_KIND } from "../../../api/kinds/mysqluser";
 import { mayReadBinlog } from "../../../api/plan/privileges";
-import { replicatesFromRemoteCluster } from "../../../api/kinds/externalSource";
 import { API_VERSION } from "../../../api/kinds/names";
 import { getClusterNamespace } from "../../../api/kinds/object";
 import type { AgentClient } from "../../../lib/agentClient/client";
@@ -216,8 +215,7 @@ export class AccountController {
     const { dependencies } = this;
     const cluster = await dependencies.readCluster(namespace, name);
     if (cluster === undefined && objects.length === 0) return void this.clustersWithSettings.delete(key);
-    const isReplicated =
-      this.clusterRegistry.hasReplicaCluster(key) || replicatesFromRemoteCluster(cluster?.spec ?? {});
+    const isReplicated = this.clusterRegistry.isReplicated(key, cluster);
     const snapshot = { objects, cluster, access, isReplicated, now: dependencies.now() };
     let hasNewPassword = false;
     const reconcileDependencies: AccountReconcileDependencies = {

@@ -33,10 +33,10 @@ const readRecords = (secret: Secret) => ({
   compromise: parseCompromiseRecord(decodeSecretValue(secret, COMPROMISE_KEY)),
 });
 
-/** `isApplied` reports whether the primary has confirmed a hash. A replica cluster leaves this to its source. */
+/** `isApplied` reports whether the primary has confirmed a hash. */
 export async function withdrawCompromisedLogins(
   context: ReconcileContext,
-  { isApplied, isReplica }: { readonly isApplied: (hash: string) => boolean; readonly isReplica: boolean },
+  { isApplied }: { readonly isApplied: (hash: string) => boolean },
 ): Promise<BuiltInCompromises> {
   const secrets = new Map(context.secrets);
   const { loginSecrets = [] } = context.observed;
@@ -46,8 +46,6 @@ export async function withdrawCompromisedLogins(
   for (const before of loginSecrets) {
     const { name, labels } = before.metadata;
     const isGenerated = labels?.[LABEL.cluster] === context.name;
-    if (isGenerated) secrets.set(name, before);
-    if (isReplica) continue;
     const secret = await confirmCompromise(
       context,
       await withdrawPasswords(context, before, isGenerated),

@@ -27,7 +27,9 @@ export interface AccountReconcileOutcome {
   /** The compromise request that MySQL has carried out. */
   readonly compromisedAt?: string;
   /** If absent, these fields of the status stay as they are. */
-  readonly replication?: Pick<Status, "replicatedFrom" | "counterpart">;
+  readonly replication?: Pick<Status, "replicatedFrom" | "counterpart"> & {
+    readonly outdatedGeneration?: number;
+  };
 }
 
 const FINDING_FIELDS = ["waitingGrants", "keptDefiners", "brokenObjects"] as const;
@@ -122,13 +124,9 @@ type Status = NonNullable<AccountResource["status"]>;
 
 function withReplication(status: Status, replication: AccountReconcileOutcome["replication"]): Status {
   if (!replication) return status;
-  const { replicatedFrom: _source, counterpart: _counterpart, ...others } = status;
-  const { replicatedFrom, counterpart } = replication;
-  return {
-    ...others,
-    ...(replicatedFrom !== undefined && { replicatedFrom }),
-    ...(counterpart !== undefined && { counterpart }),
-  };
+  const { replicatedFrom, counterpart, outdatedGeneration } = replication;
+  const fields = Object.entries({ ...status, replicatedFrom, counterpart, outdatedGeneration });
+  return Object.fromEntries(fields.filter(([, value]) => value !== undefined));
 }
 
 export function buildAccountResourceStatus(

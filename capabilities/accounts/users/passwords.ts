@@ -34,7 +34,8 @@ function cacheVerified(hash: string, password: string): string {
   return hash;
 }
 
-const createPasswordHash = (password: string): string => cacheVerified(hashMysqlPassword(password), password);
+export const createPasswordHash = (password: string): string =>
+  cacheVerified(hashMysqlPassword(password), password);
 
 function matchesPassword(hash: string, password: string): boolean {
   if (verifiedHashes.get(hash) === digestPair(hash, password)) return true;
@@ -60,6 +61,11 @@ export const mapHashesToPasswords = (
     }),
   );
 
+export const endExpiredOverlap = (record: PasswordRecord, now: Date): PasswordRecord =>
+  record.until !== undefined && now >= new Date(record.until)
+    ? { hashes: record.hashes.slice(0, 1), changedAt: record.changedAt }
+    : record;
+
 /** Returns the record for this password, which is `before` itself if nothing has changed. */
 export function updatePasswordRecord(
   password: string,
@@ -67,10 +73,7 @@ export function updatePasswordRecord(
   { now, overlapMs }: { readonly now: Date; readonly overlapMs: number },
 ): PasswordRecord {
   const [current = "", second] = before?.hashes ?? [];
-  if (before && matchesPassword(current, password)) {
-    const overlapEnded = before.until !== undefined && now >= new Date(before.until);
-    return overlapEnded ? { hashes: [current], changedAt: before.changedAt } : before;
-  }
+  if (before && matchesPassword(current, password)) return endExpiredOverlap(before, now);
   const changedAt = now.toISOString();
   // Reuse the hash if MySQL already has this password as the second one.
   const hash =

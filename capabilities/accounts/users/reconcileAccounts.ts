@@ -42,6 +42,7 @@ import {
   type ReplicatedResource,
 } from "./replicatedAccounts";
 import type { ReplicatedLogin } from "./replicatedLogin";
+import { reportOutdatedSpec, wasDroppedAtSource, withholdOutdatedAccess } from "./outdatedSpec";
 import { buildReplicatedOutcome } from "./replicatedOutcome";
 import {
   isKeptAfterDeletion,
@@ -129,7 +130,7 @@ export async function reconcileClusterAccounts(
   const local = toSync.filter((one) => !replicated.has(getAccountResourceKey(one)));
   const result = await applyResources(dependencies, runner, snapshot, {
     ...request,
-    toSync: local,
+    toSync: local.map(withholdOutdatedAccess),
     secretsResults,
   });
   return polling ?? result;
@@ -158,7 +159,12 @@ async function settleWithoutAgent(
   await runner.runEach([...deferred], (object) => releaseResource(dependencies, object));
   const outcomes = new Map(blocked);
   if (access?.source !== undefined)
-    for (const { user, outcome } of rejections.values()) outcomes.set(user, outcome);
+    for (const { user, outcome } of rejections.values()) {
+      // Without this mark, a promotion would apply the user's Secret without comparing it with the source's password.
+      const replication = { ...user.status, replicatedFrom: access.source };
+      const isListed = cluster && allowsNamespace(cluster, user.metadata.namespace ?? "");
+      outcomes.set(user, isListed ? { ...outcome, replication } : outcome);
+    }
   await runner.runEach([...outcomes.keys()], async (object) => {
     const outcome = outcomes.get(object);
     if (outcome) await updateStatus(dependencies, object, { outcome, now });
@@ -232,7 +238,10 @@ async function applyResources(
     const applied = isUnrecorded
       ? buildUnrecordedDefinerOutcome(object, found.state)
       : decideOutcome(syncResult, object, found);
-    const outcome = decideVisibleOutcome(object, applied, { cluster, rejection: rejections.get(key) });
+    const outcome = decideVisibleOutcome(object, reportOutdatedSpec(object, applied), {
+      cluster,
+      rejection: rejections.get(key),
+    });
     const isListed = !cluster || allowsNamespace(cluster, object.metadata.namespace ?? "");
     if (!isUnrecorded && isDeletionComplete(object, found.state))
       await finishDeletion(dependencies, object, isListed ? found.state : undefined);
@@ -284,16 +293,13 @@ async function prepareAll(
   await runner.runEach(users, async (user) => {
     const key = getAccountResourceKey(user);
     const observed = replicated.get(key);
+    // A promotion would create such an account again with its withdrawn password.
     if (observed && wasDroppedAtSource(user, observed)) dependencies.withdraw(user);
     const options = { secretsAccess: getSecretsAccess(user, request), replicatedLogin: observed?.login };
     prepared.set(key, await dependencies.prepareSecrets(user, access, options));
   });
   return prepared;
 }
-
-/** A promotion would create such an account again with its withdrawn password. */
-const wasDroppedAtSource = ({ status }: UserResource, { inspected, waitsFor }: ReplicatedResource): boolean =>
-  status?.counterpart !== undefined && waitsFor === undefined && inspected === undefined;
 
 function decideRequeue(
   syncResult: AccountSyncResult,

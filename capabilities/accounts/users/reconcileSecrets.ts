@@ -26,6 +26,7 @@ import {
 } from "./managedSecrets";
 import {
   createPasswordRecord,
+  endExpiredOverlap,
   updatePasswordRecord,
   isPasswordInRecord,
   parsePasswordRecord,
@@ -40,6 +41,12 @@ import {
   readCompromiseRequest,
   recordCompromise,
 } from "./compromise";
+import {
+  describeOutdatedSecret,
+  hasSourceHash,
+  isOutdatedPassword,
+  parseReplicaPassword,
+} from "./replicaPassword";
 import { getUserLabelValue } from "./userLabel";
 import {
   type UserSecretsContext,
@@ -49,6 +56,7 @@ import {
   getConnectionSecretName,
   PASSWORD_HASHES_KEY,
   ISSUED_AFTER_KEY,
+  REPLICA_PASSWORD_KEY,
   buildWithdrawalMark,
   type LoginTarget,
   publishReplicatedLogin,
@@ -120,11 +128,12 @@ function readHistory(
   { previous, now }: UserSecretsContext,
   { status }: UserResource,
   stored: Secret | undefined,
-): Pick<LoginTarget, "record" | "compromise"> {
+): Pick<LoginTarget, "record" | "compromise" | "replicaPassword"> {
   if (stored)
     return {
       record: parsePasswordRecord(decodeSecretValue(stored, PASSWORD_HASHES_KEY)),
       compromise: parseCompromiseRecord(decodeSecretValue(stored, COMPROMISE_KEY)),
+      replicaPassword: parseReplicaPassword(decodeSecretValue(stored, REPLICA_PASSWORD_KEY)),
     };
   if (previous) return { record: withoutNextPassword(previous.record), compromise: previous.compromise };
   // Only the status is left. A supplied password that it calls compromised has to be withdrawn again.
@@ -152,6 +161,8 @@ async function reconcileLogin(context: UserSecretsContext, target: LoginTarget):
   const problem = typeof supplied === "object" ? supplied : findPasswordProblem(context, target, password);
   if (problem && !compromise) return problem;
   if (problem) return withCertificate(context, user, () => keepPublishedLogin(context, target, problem));
+  if (!context.replicatedLogin && hasOutdatedPassword(target, password))
+    return withCertificate(context, user, () => keepSourcePassword(context, target, password));
   if (!storedSecret && awaitsSharedPassword(context, user))
     return {
       reason: "NotReplicated",
@@ -164,8 +175,41 @@ async function reconcileLogin(context: UserSecretsContext, target: LoginTarget):
           requests,
           password,
         })
-      : updateConnectionSecret(context, target, password),
+      : updateConnectionSecret(context, { ...target, replicaPassword: undefined }, password),
   );
+}
+
+const hasOutdatedPassword = (
+  { replicaPassword, storedSecret }: LoginTarget,
+  supplied: string | undefined,
+): boolean => isOutdatedPassword(replicaPassword, supplied ?? decodeSecretValue(storedSecret, "password"));
+
+/**
+ * After a promotion, the source's password stays instead of an outdated one. If that is generated, a new password
+ * follows it, because the Secret has to show one that works.
+ */
+async function keepSourcePassword(
+  context: UserSecretsContext,
+  target: LoginTarget,
+  supplied: string | undefined,
+): Promise<PreparedUserLogin> {
+  const { user, storedSecret, record, replicaPassword } = target;
+  // A tenant's Secret may not store the source's hashes, and then has the outdated password's.
+  const replicated = hasSourceHash(replicaPassword, record) ? record : undefined;
+  if (supplied === undefined) {
+    const password = createPasswordGenerator(context.passwords)();
+    const changed = { password, record: updatePasswordRecord(password, replicated, context) };
+    return publishLogin(context, { ...target, replicaPassword: undefined }, changed);
+  }
+  const own = record && !isPasswordInRecord(record, supplied) ? record : createUnusableRecord(context.now);
+  const kept = endExpiredOverlap(replicated ?? own, context.now);
+  const published = parseUriPassword(decodeSecretValue(storedSecret, "uri")) ?? "";
+  const password = isPasswordInRecord(kept, published) ? published : "";
+  const message = describeOutdatedSecret(user.spec.password?.secretName ?? "");
+  return {
+    ...(await publishLogin(context, target, { password, record: kept })),
+    problem: { reason: "SecretOutdated", message },
+  };
 }
 
 /** Checks only new passwords, so that adding a policy locks nobody out. */

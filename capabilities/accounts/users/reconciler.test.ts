@@ -32,12 +32,12 @@ test("accounts are reconciled on each change of the site's role, and shared only
     loginKey: deriveLoginKey(password),
   });
   expect(changed).toEqual(["retail/shop", "east/shop"]);
-  expect(accountRegistry.hasReplicaCluster("east/shop")).toBe(true);
+  expect(accountRegistry.isReplicated("east/shop", undefined)).toBe(true);
 
   expect((await runAs("writes"))?.source).toBeUndefined();
   expect(changed).toEqual(["retail/shop"]);
 
   await harness.kube.patch(buildRemoteClusterRef("east"), { spec: { trustedNamespaces: [] } });
   expect((await runAs("follows"))?.source).toBe("east/shop");
-  expect(accountRegistry.hasReplicaCluster("east/shop")).toBe(false);
+  expect(accountRegistry.isReplicated("east/shop", undefined)).toBe(false);
 });

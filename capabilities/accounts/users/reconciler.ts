@@ -5,9 +5,10 @@
  */
 import { MAX_REPORTED_ITEMS, type AccountsReport } from "../../../api/wire/accountsReport";
 import { usesExternalCertificate } from "../../../api/plan/effectiveOptions";
-import type { PasswordPolicy, DesiredLogin, DesiredUser } from "../../../api/wire/users";
+import type { PasswordPolicy, DesiredLogin, DesiredSecret, DesiredUser } from "../../../api/wire/users";
 import { resourceNames } from "../../../api/kinds/names";
-import { isExternalSourceName } from "../../../api/kinds/externalSource";
+import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { isExternalSourceName, replicatesFromRemoteCluster } from "../../../api/kinds/externalSource";
 import { deriveLoginKey } from "../../../api/mysql/linkAccount";
 import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
 import { getServiceMysqlPort } from "../../../api/plan/services";
@@ -20,6 +21,14 @@ import { listKeptDefiners, readPendingAccountDrops, type PendingAccountDrop } fr
 import { readPendingAccountLocks } from "./pendingLocks";
 import { summariseFindings } from "./outcome";
 import { withdrawCompromisedLogins } from "./builtInCompromise";
+import {
+  describeLoginSecrets,
+  followSourceLogins,
+  hasSiteHistory,
+  LOGIN_POLL_MS,
+} from "./builtInReplication";
+import { isPasswordInRecord } from "./passwords";
+import { describeOutdatedSecret } from "./replicaPassword";
 import { falseCondition } from "../../core/reconciler/statusFacts";
 import {
   getAgentAddress,
@@ -59,6 +68,8 @@ export interface ClusterAccountContext {
   readonly policy?: PasswordPolicy;
   /** The built-in accounts whose passwords are being rotated. */
   readonly logins?: readonly DesiredLogin[];
+  /** The built-in Secrets, if the cluster has or once had a second site. */
+  readonly secrets?: readonly DesiredSecret[];
   /** Accounts to drop or lock, whose MySQLUsers no longer exist. */
   readonly pendingDrops?: readonly PendingAccountDrop[];
   readonly pendingLocks?: readonly DesiredUser[];
@@ -78,12 +89,14 @@ export interface ClusterAccountContext {
 export const hasClusterAccountSettings = ({
   policy,
   logins,
+  secrets,
   pendingDrops,
   pendingLocks,
   proxySecretVersions,
   behindRouter,
 }: Partial<ClusterAccountContext> = {}): boolean =>
-  (policy ?? logins ?? pendingDrops ?? pendingLocks ?? proxySecretVersions ?? behindRouter) !== undefined;
+  (policy ?? logins ?? secrets ?? pendingDrops ?? pendingLocks ?? proxySecretVersions ?? behindRouter) !==
+  undefined;
 
 /** Holds each cluster's account context by "namespace/name". */
 export class ClusterAccountRegistry {
@@ -100,9 +113,13 @@ export class ClusterAccountRegistry {
     if (peer !== undefined && peer !== before?.peerCluster && this.contexts.has(peer)) this.onChange(peer);
   }
 
-  /** Whether a cluster in this Kubernetes cluster last had this one as its source. */
-  hasReplicaCluster(cluster: string): boolean {
-    return [...this.contexts.values()].some(({ peerCluster }) => peerCluster === cluster);
+  /** Whether a replica cluster, here or in another Kubernetes cluster, needs this cluster's passwords. */
+  isReplicated(key: string, cluster: MySQLCluster | undefined): boolean {
+    return (
+      replicatesFromRemoteCluster(cluster?.spec ?? {}) ||
+      (cluster?.status?.remoteReplicaClusters ?? []).length > 0 ||
+      [...this.contexts.values()].some(({ peerCluster }) => peerCluster === key)
+    );
   }
 
   readonly recreatedSecrets = new RecreatedSecretTracker();
@@ -136,7 +153,7 @@ function fingerprintContext(access: ClusterAccountContext | undefined): string {
   const { leader, members, caBundle, host, port, splitAddress } = access ?? {};
   const { policy, logins, pendingDrops, proxySecretVersions, behindRouter } = access ?? {};
   const agents = [leader?.address.ip, leader?.leadership, members];
-  const site = [access?.source, access?.peerCluster, access?.loginKey];
+  const site = [access?.source, access?.peerCluster, access?.loginKey, access?.secrets];
   const settings = [policy, logins, pendingDrops, access?.pendingLocks, proxySecretVersions, behindRouter];
   return JSON.stringify([...agents, ...site, caBundle, host, port, splitAddress, ...settings]);
 }
@@ -146,28 +163,17 @@ export const createAccountAccessReconciler = (registry: ClusterAccountRegistry):
   permissions: ACCOUNT_PERMISSIONS,
   reconcile: async (context) => {
     const key = `${context.namespace}/${context.name}`;
-    const isApplied = (hash: string): boolean => registry.appliedHashes.get(key)?.has(hash) === true;
-    const isInMysql = (hash: string): boolean => isApplied(hash) && registry.isKnownToProxies(key, hash);
-    const site = describeSiteRole(context);
-    const { secrets, supplied, ...compromises } = await withdrawCompromisedLogins(context, {
-      isApplied,
-      isReplica: site.source !== undefined,
-    });
-    const rotated = await rotateBuiltInPasswords(
-      { ...context, secrets },
-      isInMysql,
-      registry.recreatedSecrets,
-    );
-    const logins = [...rotated, ...supplied];
+    const host = context.observed.applicationHost ?? (await readApplicationHost(context));
+    const access = { ...buildAccountContext(context, host), ...describeSiteRole(context) };
+    const { logins, secrets, ...builtIn } = await reconcileBuiltInLogins(context, registry, access);
     // A removed policy is sent as an empty one, so that its settings are cleared from the accounts.
     const policy = buildPasswordPolicy(context.cluster.spec.passwords) ?? (registry.get(key)?.policy && {});
     const systemSecret = context.secrets.get(resourceNames.systemSecret(context.name));
     const pendingDrops = readPendingAccountDrops(systemSecret);
     const pendingLocks = readPendingAccountLocks(systemSecret);
-    const host = context.observed.applicationHost ?? (await readApplicationHost(context));
     registry.update(key, {
-      ...buildAccountContext(context, host),
-      ...site,
+      ...access,
+      secrets,
       ...(pendingLocks.length > 0 && { pendingLocks }),
       ...(pendingDrops.length > 0 && { pendingDrops }),
       ...(policy && { policy }),
@@ -177,19 +183,68 @@ export const createAccountAccessReconciler = (registry: ClusterAccountRegistry):
         usesExternalCertificate(context.cluster.spec) && { behindRouter: true }),
     });
     const keptDefiners = pendingDrops.length > 0 ? registry.keptDefiners.get(key) : [];
-    return { accounts: { ...compromises, keptDefiners } };
+    return { accounts: { ...builtIn, keptDefiners } };
   },
   conditions({ cluster, observed: { accounts } }) {
-    const { problems = [], keptDefiners } = accounts ?? {};
+    const { problems = [], outdatedSecrets = [], keptDefiners } = accounts ?? {};
     if (problems.length > 0)
       return [falseCondition("AccountsSettled", "PasswordCompromised", problems.join(" "))];
+    if (outdatedSecrets.length > 0)
+      return [
+        falseCondition(
+          "AccountsSettled",
+          "SecretOutdated",
+          outdatedSecrets.map(describeOutdatedSecret).join(" "),
+        ),
+      ];
     // After a restart of the controller, the objects are unknown until the primary has reported.
     const before = cluster.status?.conditions?.find(({ reason }) => reason === "DefinerKept")?.message;
     const message = keptDefiners ? describeRemainingDefiners(keptDefiners, cluster.metadata) : before;
     return message === undefined ? [] : [falseCondition("AccountsSettled", "DefinerKept", message)];
   },
-  requeueAfterMs: (_status, { accounts }) => (accounts?.isCompromisePending ? COMPROMISE_POLL_MS : undefined),
+  requeueAfterMs: (_status, { accounts }) =>
+    accounts?.isCompromisePending ? COMPROMISE_POLL_MS : accounts?.requeueAfterMs,
 });
+
+async function reconcileBuiltInLogins(
+  context: ReconcileContext,
+  registry: ClusterAccountRegistry,
+  { source, leader, loginKey }: ClusterAccountContext,
+) {
+  const key = `${context.namespace}/${context.name}`;
+  const getLoginKey = (cluster: string) => registry.get(cluster)?.loginKey;
+  const { isFollowing, outdated, requeueAfterMs } = await followSourceLogins(context, {
+    source,
+    leader,
+    getLoginKey,
+  });
+  const { loginSecrets = [] } = context.observed;
+  if (isFollowing) {
+    // A Secret that is recreated here must not give its former password an overlap after the promotion.
+    for (const secret of loginSecrets)
+      registry.recreatedSecrets.remember(secret, context.cluster.metadata.uid);
+    return { logins: [], secrets: undefined, isCompromisePending: false, problems: [], requeueAfterMs };
+  }
+  const isApplied = (hash: string): boolean => registry.appliedHashes.get(key)?.has(hash) === true;
+  const isInMysql = (hash: string): boolean => isApplied(hash) && registry.isKnownToProxies(key, hash);
+  const { secrets, supplied, ...compromises } = await withdrawCompromisedLogins(context, { isApplied });
+  const rotated = await rotateBuiltInPasswords({ ...context, secrets }, isInMysql, registry.recreatedSecrets);
+  const isOutdated = (login: DesiredLogin): boolean =>
+    outdated.some((secret) => isPasswordInRecord(login, decodeSecretValue(secret, "password")));
+  const isReplicated = registry.isReplicated(key, context.cluster);
+  const describesSecrets = isReplicated || hasSiteHistory(context);
+  // No watch reports the edit of a user-managed Secret.
+  const isUnwatched = loginSecrets.some(({ metadata }) => !context.secrets.has(metadata.name));
+  return {
+    ...compromises,
+    requeueAfterMs: describesSecrets && isUnwatched ? LOGIN_POLL_MS : undefined,
+    logins: [...rotated, ...supplied.filter((login) => !isOutdated(login))],
+    secrets: describesSecrets
+      ? await describeLoginSecrets(context, { outdated, loginKey: isReplicated ? loginKey : undefined })
+      : undefined,
+    outdatedSecrets: outdated.map(({ metadata }) => metadata.name),
+  };
+}
 
 /** No watch reports that MySQL has replaced a compromised password. */
 const COMPROMISE_POLL_MS = 1_000;

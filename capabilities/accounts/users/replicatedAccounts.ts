@@ -145,13 +145,14 @@ async function inspectResources(
   }
 }
 
-async function resolveAccountSource(
-  dependencies: ReplicatedAccountDependencies,
+export async function resolveAccountSource(
+  dependencies: Omit<ReplicatedAccountDependencies, "agents">,
   replica: MySQLCluster,
   name: string,
+  linkSecret = replica.spec.replicaOf?.secretName,
 ): Promise<AccountSource> {
   const sourceRef = parseNamespacedClusterName(name);
-  if (!sourceRef) return { loginKey: await readRemoteLoginKey(dependencies.kube, replica) };
+  if (!sourceRef) return { loginKey: await readRemoteLoginKey(dependencies.kube, replica, linkSecret) };
   const cluster = await unlessForbidden(dependencies.readCluster(sourceRef.namespace, sourceRef.name));
   return cluster && !findAccessDenial(replica, "replicate", cluster)
     ? { namespace: sourceRef.namespace, cluster, loginKey: dependencies.getLoginKey(name) }
@@ -161,9 +162,9 @@ async function resolveAccountSource(
 /** Reads the Secret that `kubectl porpoise link` printed. */
 async function readRemoteLoginKey(
   kube: KubeClient,
-  { metadata, spec }: MySQLCluster,
+  { metadata }: MySQLCluster,
+  secretName: string | undefined,
 ): Promise<string | undefined> {
-  const { secretName } = spec.replicaOf ?? {};
   const secret =
     secretName === undefined ? undefined : await readSecret(kube, metadata.namespace, secretName);
   return decodeSecretValue(secret, "login-key") || deriveLoginKey(decodeSecretValue(secret, "password"));

@@ -52,8 +52,8 @@ export function followReplicatedLogin(
   return { password: working ?? found.desiredPassword, record, matchesSource };
 }
 
-function buildReplicatedRecord(
-  { desiredPassword, record }: ObservedPasswordState,
+export function buildReplicatedRecord(
+  { desiredPassword, record }: Pick<ObservedPasswordState, "desiredPassword" | "record">,
   hashes: readonly string[],
   { now, overlapMs }: Timing,
 ): PasswordRecord {

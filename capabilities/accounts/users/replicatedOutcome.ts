@@ -4,6 +4,7 @@ import { getDatabaseName } from "../../../api/kinds/mysqldatabase";
 import { getAccountName } from "../../../api/kinds/mysqluser";
 import { shouldExistInMysql } from "./desiredAccounts";
 import { buildApiFailureOutcome, buildPendingOutcome, type AccountReconcileOutcome } from "./outcome";
+import { findOutdatedGeneration } from "./outdatedSpec";
 import type { ReplicatedResource } from "./replicatedAccounts";
 import { isUserResource, type AccountResource } from "./resources";
 import { findSecretProblem, type PreparedUserLogin, type UserSecretsResult } from "./secrets";
@@ -23,7 +24,11 @@ export function buildReplicatedOutcome(
   return {
     ...(failure ? buildApiFailureOutcome(object, failure) : outcome),
     // A Secret that could not be updated may still have an outdated password.
-    replication: { replicatedFrom: isPromoted && !failure ? undefined : source, counterpart },
+    replication: {
+      replicatedFrom: isPromoted && !failure ? undefined : source,
+      counterpart,
+      outdatedGeneration: findOutdatedGeneration(object, replicated),
+    },
   };
 }
 
@@ -42,6 +47,14 @@ function compareWithSource(
     return inspected
       ? differs(`${subject} still exists in ${source}. Set spec.ensure: absent there too.`)
       : ready(`${subject} does not exist in MySQL.`);
+  if (findOutdatedGeneration(object, replicated) !== undefined) {
+    const remedy = inspected
+      ? `Make the manifests equal. Applying this one has this effect: ${inspected.changes?.replace(/\.$/, "")}.`
+      : "It was dropped there, so delete this MySQLUser.";
+    return differs(
+      `${subject} has less access in ${source} than this spec allows, so a promotion would lock it. ${remedy}`,
+    );
+  }
   if (!inspected)
     return buildPendingOutcome(
       object,
@@ -74,7 +87,7 @@ function listDifferences(
   const supplied = object.spec.password?.secretName;
   if (login.matchesSource !== true)
     differences.push(
-      `The password in Secret ${supplied ?? login.secret} is not the current one in ${source}, and a promotion would replace that one.`,
+      `The password in Secret ${supplied ?? login.secret} is not the current one in ${source}, and a promotion would ${login.isOutdated ? "not apply it" : "replace that one"}.`,
       supplied === undefined
         ? "Let the source share its password (docs/disaster-recovery.md), or supply one in spec.password at both sites."
         : "Store the same password at both sites.",

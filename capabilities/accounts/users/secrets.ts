@@ -24,6 +24,7 @@ import {
   type PasswordRotationState,
 } from "./passwords";
 import { followReplicatedLogin, type ReplicatedLogin } from "./replicatedLogin";
+import { compareReplicaPassword, type ReplicaPassword } from "./replicaPassword";
 import { recordCompromise, type CompromiseRecord } from "./compromise";
 
 export interface UserSecretsContext {
@@ -67,6 +68,8 @@ export interface PreparedUserLogin {
   readonly subject?: string;
   /** On a replica cluster: the desired password is the current one of the replicated account. */
   readonly matchesSource?: boolean;
+  /** On a replica cluster: a promotion would not apply the desired password. */
+  readonly isOutdated?: boolean;
   readonly compromise?: CompromiseRecord;
   /** Set if the desired password cannot be used, while `record` must still be applied. */
   readonly problem?: SecretProblem;
@@ -92,6 +95,7 @@ export const getConnectionSecretName = ({ metadata }: Pick<MySQLUser, "metadata"
 export const PASSWORD_HASHES_KEY = "password-hashes";
 export const NEXT_PASSWORD_KEY = "next-password";
 
+export const REPLICA_PASSWORD_KEY = "replica-password";
 export const ISSUED_AFTER_KEY = "issued-after";
 
 export function buildWithdrawalMark({ metadata }: UserResource): Readonly<Record<string, string>> {
@@ -102,6 +106,8 @@ export function buildWithdrawalMark({ metadata }: UserResource): Readonly<Record
 export interface LoginTarget extends UserSecretTarget {
   readonly record: PasswordRecord | undefined;
   readonly compromise: CompromiseRecord | undefined;
+  /** Kept on a replica cluster, and after a promotion for as long as the supplied password is outdated. */
+  readonly replicaPassword?: ReplicaPassword | undefined;
 }
 
 /** A compromise counts as handled once the source has changed the password, or a promotion would repeat it. */
@@ -118,11 +124,16 @@ export async function publishReplicatedLogin(
     readonly password?: string;
   },
 ): Promise<PreparedUserLogin> {
-  const followed = followReplicatedLogin(
-    readPasswordState(context, target, password),
-    replicatedLogin,
-    context,
-  );
+  const found = readPasswordState(context, target, password);
+  const followed = followReplicatedLogin(found, replicatedLogin, context);
+  const { hashes } = replicatedLogin;
+  const replicaPassword = hashes
+    ? compareReplicaPassword(target.replicaPassword, {
+        password: password ?? followed.password,
+        hashes,
+        isNew: password === undefined && !target.storedSecret,
+      })
+    : target.replicaPassword;
   const { matchesSource, record } = followed;
   const isReplaced = (one: string): boolean =>
     matchesSource === true && Date.parse(one) <= Date.parse(record.changedAt);
@@ -131,7 +142,8 @@ export async function publishReplicatedLogin(
     { requests: requests.filter(isReplaced) },
     context.now,
   );
-  return { ...(await publishLogin(context, { ...target, compromise }, followed)), matchesSource };
+  const login = await publishLogin(context, { ...target, compromise, replicaPassword }, followed);
+  return { ...login, matchesSource, isOutdated: replicaPassword?.isOutdated };
 }
 
 export async function updateConnectionSecret(
@@ -166,7 +178,7 @@ export async function publishLogin(
   target: LoginTarget,
   { password, next, record }: PasswordRotationState,
 ): Promise<PreparedUserLogin> {
-  const { user, name, compromise } = target;
+  const { user, name, compromise, replicaPassword } = target;
   const login = { username: getAccountName(user), password, database: findDefaultDatabase(user.spec) };
   const needsTls = requiresTls(user);
   const input = { ...login, cluster, caBundle, host, port, needsTls };
@@ -180,6 +192,7 @@ export async function publishLogin(
     [PASSWORD_HASHES_KEY]: JSON.stringify(record),
     ...(next !== undefined && { [NEXT_PASSWORD_KEY]: next }),
     ...(compromise && { [COMPROMISE_KEY]: JSON.stringify(compromise) }),
+    ...(replicaPassword && { [REPLICA_PASSWORD_KEY]: JSON.stringify(replicaPassword) }),
     ...buildWithdrawalMark(user),
   };
   await writeUserSecret(kube, target, { ...values, ...kept });

@@ -64,7 +64,7 @@ export async function syncAccountsWithAgent(
   const { leader } = access ?? {};
   if (!access || !leader)
     return buildWaitResult(isPaused ? `cluster ${name} to be unpaused` : `cluster ${name} to have a primary`);
-  const { policy, logins, behindRouter } = access;
+  const { policy, logins, secrets, behindRouter } = access;
   const { users, usersWithoutPassword } = buildUserLists(request, access);
   const databases = buildDesiredDatabases(request);
   return sendDocument(dependencies, leader, {
@@ -74,6 +74,7 @@ export async function syncAccountsWithAgent(
     ...(handover && { handover }),
     ...(policy && { policy }),
     ...(logins && { logins }),
+    ...(secrets && { secrets }),
     ...(behindRouter && { behindRouter }),
   });
 }

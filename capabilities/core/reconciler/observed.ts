@@ -25,7 +25,13 @@ export interface ObservedClusterState {
   readonly credentials: AgentTlsCredentials;
   /** The app and root Secrets after their update, also if they are user-managed. */
   readonly loginSecrets: readonly Secret[];
+  /** Those Secrets have just received the logins of a source in this Kubernetes cluster. */
+  readonly hasCopiedLogins: boolean;
   readonly accounts: {
+    /** The user-managed Secrets with a password that the source had replaced before the promotion. */
+    readonly outdatedSecrets?: readonly string[];
+    /** Set if the built-in logins can change without a watch event. */
+    readonly requeueAfterMs?: number | undefined;
     /** MySQL has yet to replace a compromised password of a built-in account. */
     readonly isCompromisePending: boolean;
     /** The supplied passwords that are compromised, each as a sentence. */

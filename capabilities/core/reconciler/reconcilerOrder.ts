@@ -26,7 +26,7 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
   accounts: {
     after: ["tls"],
     reads: ["credentials"],
-    writes: ["applicationHost", "secretProblems", "loginSecrets"],
+    writes: ["applicationHost", "secretProblems", "loginSecrets", "hasCopiedLogins"],
   },
   config: { writes: ["options", "poolOptions"] },
   services: {},
@@ -86,7 +86,14 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
   // Reconciles MySQLUsers and MySQLDatabases.
   declared: {
     after: ["members"],
-    reads: ["applicationHost", "credentials", "instances", "sourceCluster", "loginSecrets"],
+    reads: [
+      "applicationHost",
+      "credentials",
+      "instances",
+      "sourceCluster",
+      "loginSecrets",
+      "hasCopiedLogins",
+    ],
     writes: ["accounts"],
   },
   // Populates the volumes of instances that are rebuilt from a backup.

@@ -106,6 +106,7 @@ const ACTION_BY_REASON: Readonly<Record<ClusterReason, string>> = {
   ProblemsFound: `apply the fixes in the report of: kubectl porpoise preflight ${CLUSTER}`,
   Error: `check the address and credentials of the source server, then run: kubectl porpoise preflight ${CLUSTER}`,
   PasswordCompromised: "store a different password in the Secret",
+  SecretOutdated: "store the current password, or a new one, in the Secret",
   DefinerKept: "drop the objects, or give them another definer with kubectl porpoise users reassign",
   WrittenAfterCutover: "stop the clients of the former source, and copy their changes (docs/migration.md)",
   StartupFailed: `correct the option, key, table or volume that the error names; for the full error, run: ${SHOW_LOGS}`,

@@ -1,7 +1,7 @@
 /** The same MySQLUsers at two sites. Both sites see one simulated set of accounts, as if replication were instant. */
 import { beforeEach, describe, expect, test } from "vitest";
 import { isOwnedBy } from "../../../agent/accounts/users/ownership";
-import { matchesPasswordHash } from "../../../api/mysql/passwordHash";
+import { hashMysqlPassword, matchesPasswordHash } from "../../../api/mysql/passwordHash";
 import type { DesiredUser } from "../../../api/wire/users";
 import { toObjectRef } from "../../../lib/kube/objects";
 import { buildRemoteClusterRef } from "../../kit/controller/remoteSites";
@@ -33,9 +33,10 @@ const simulateAgent = (site: AccountSite): SiteAgents => ({
   },
   async inspectAccounts(_address, _credentials, request) {
     if (inspectionError) throw inspectionError;
-    const users = request.users.flatMap(({ name, owner }) => {
+    const users = request.users.flatMap(({ name, owner, locked }) => {
       const found = mysql.get(name);
-      return found ? [{ ...found, owner, recordedOwner: found.owner }] : [];
+      const addsAccess = (found?.locked === true && !locked) || undefined;
+      return found ? [{ ...found, owner, recordedOwner: found.owner, addsAccess }] : [];
     });
     return { isWritable: site === harness.writableSite, users, databases: [] };
   },
@@ -135,6 +136,38 @@ describe.each([
     await settle();
     expect(["first", "second"].map(isAccepted)).toEqual([false, true]);
   });
+
+  test.each(["second", "third"])(
+    "do not bring back a supplied password that the source replaced, and accept %s afterwards",
+    async (next) => {
+      for (const site of ACCOUNT_SITES) harness.putSecret(`${site}/own`, { password: "first" }, "api");
+      await applyAtBothSites({ password: { secretName: "own" } });
+      harness.putSecret("east/own", { password: "second" }, "api");
+      await settle();
+      await promote("west", ["west"]);
+      expect(harness.describeStatus("MySQLUser west/api")).toMatch(/^SecretOutdated/);
+      harness.advanceHours(25);
+      await settle(["west"]);
+      expect(["first", "second"].map(isAccepted)).toEqual([false, true]);
+      harness.putSecret("west/own", { password: next }, "api");
+      await settle(["west"]);
+      expect(["first", next].map(isAccepted)).toEqual([false, true]);
+      expect(harness.readSecret("west/api-mysql")).toBe(next);
+      expect(harness.describeStatus("MySQLUser west/api")).toMatch(/^AsExpected/);
+    },
+  );
+
+  test("do not bring back a generated password whose successor was not shared", async () => {
+    await applyAtBothSites();
+    const replaced = harness.readSecret("west/api-mysql");
+    mysql.set("api", { ...mysql.get("api")!, hashes: [hashMysqlPassword("unshared")] });
+    await promote("west", ["west"]);
+    expect([replaced, "unshared", harness.readSecret("west/api-mysql")].map(isAccepted)).toEqual([
+      false,
+      true,
+      true,
+    ]);
+  });
 });
 
 describe("a resource of the replica cluster", () => {
@@ -162,14 +195,37 @@ describe("a resource of the replica cluster", () => {
     expect(isAccepted(harness.readSecret("east/api-mysql"))).toBe(true);
   });
 
-  test("reports that the source has dropped its account", async () => {
-    await applyAtBothSites();
-    harness.delete("MySQLUser east/api");
+  test("reports that the source has not created its account", async () => {
+    harness.apply("MySQLUser west/api");
     await settle();
     expect(harness.describeStatus("MySQLUser west/api")).toMatch(
       /^NotReplicated: .* a promotion would create it/,
     );
   });
+
+  test.each([
+    ["dropped", { ensure: "absent" }],
+    ["locked", { locked: true }],
+  ])(
+    "gets no access in a promotion if the source has %s its account, until its spec changes",
+    async (_, spec) => {
+      const grants = [{ scope: "orders.*", preset: "readOnly", grantOption: false }];
+      await applyAtBothSites({ grants });
+      harness.apply("MySQLUser east/api", spec);
+      await settle();
+      expect(harness.describeStatus("MySQLUser west/api")).toMatch(/^DiffersFromSource: .* would lock it/);
+      await promote("west", ["west"]);
+      expect(mysql.get("api")).toMatchObject({ owner: "west/api", locked: true, grants: [] });
+      expect(harness.describeStatus("MySQLUser west/api")).toMatch(/^SpecOutdated/);
+      harness.kube.put({
+        ...harness.find("MySQLUser west/api")!,
+        spec: { cluster: "shop", grants, hosts: ["%"] },
+      });
+      await settle(["west"]);
+      expect(mysql.get("api")).toMatchObject({ locked: false, grants });
+      expect(harness.find("MySQLUser west/api")?.status).not.toHaveProperty("outdatedGeneration");
+    },
+  );
 });
 
 describe("tenants", () => {

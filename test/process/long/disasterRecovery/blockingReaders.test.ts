@@ -62,9 +62,6 @@ async function startReader(instance: LoopbackInstance, statements: readonly stri
 /** Cuts site b off once it has received everything that site a has committed. */
 async function loseSource(): Promise<void> {
   const source = await sites.leader("a");
-  // A new writer applies its Secrets again, with statements that a failback could not roll back.
-  const pending = "SELECT 1 FROM porpoise.account WHERE digest = '' AND name REGEXP '^(app|root):'";
-  await waitUntil("site a to apply its Secrets", async () => (await source.sql(pending)).length === 0);
   const gtids = await queryExecutedGtidText(source);
   const leader = await sites.leader("b");
   const query = `SELECT 1 FROM performance_schema.replication_connection_status WHERE channel_name = 'site'

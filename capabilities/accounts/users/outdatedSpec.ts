@@ -1,0 +1,58 @@
+/**
+ * A promotion must not restore access that was withdrawn at the source. A MySQLUser whose spec would do so gets no
+ * access until that spec changes (docs/adr/0058). Pure.
+ */
+import { getAccountName } from "../../../api/kinds/mysqluser";
+import { shouldExistInMysql } from "./desiredAccounts";
+import { buildPendingOutcome, type AccountReconcileOutcome } from "./outcome";
+import type { ReplicatedResource } from "./replicatedAccounts";
+import { isUserResource, type AccountResource, type UserResource } from "./resources";
+
+const getGeneration = ({ metadata }: AccountResource): number => metadata.generation ?? 1;
+
+const hasOutdatedSpec = (user: UserResource): boolean =>
+  user.status?.outdatedGeneration === getGeneration(user);
+
+export const wasDroppedAtSource = (
+  { status }: UserResource,
+  { inspected, waitsFor }: ReplicatedResource,
+): boolean => status?.counterpart !== undefined && waitsFor === undefined && inspected === undefined;
+
+/** Returns `status.outdatedGeneration` for a resource of a replica cluster. */
+export function findOutdatedGeneration(
+  object: AccountResource,
+  replicated: ReplicatedResource,
+): number | undefined {
+  if (!isUserResource(object) || !shouldExistInMysql(object)) return undefined;
+  const { inspected, counterpart } = replicated;
+  const isOutdated = inspected
+    ? inspected.addsAccess === true && (counterpart !== undefined || object.spec.adopt === true)
+    : wasDroppedAtSource(object, replicated) || hasOutdatedSpec(object);
+  return isOutdated ? getGeneration(object) : undefined;
+}
+
+/** Returns the resource with the spec that is applied. It has no privileges either, because it may be a role. */
+export const withholdOutdatedAccess = (object: AccountResource): AccountResource =>
+  isUserResource(object) && hasOutdatedSpec(object)
+    ? { ...object, spec: { ...object.spec, grants: [], roles: [], locked: true } }
+    : object;
+
+export function reportOutdatedSpec(
+  object: AccountResource,
+  applied: AccountReconcileOutcome | undefined,
+): AccountReconcileOutcome | undefined {
+  if (
+    applied?.phase !== "Ready" ||
+    !isUserResource(object) ||
+    !hasOutdatedSpec(object) ||
+    !shouldExistInMysql(object)
+  )
+    return applied;
+  const message = `Account ${getAccountName(object)} is locked and has no privileges, because this spec allows more than the account had at the source cluster before the promotion. Correct the spec, or delete this MySQLUser. Any change to the spec applies it.`;
+  return {
+    ...applied,
+    ...buildPendingOutcome(object, "SpecOutdated", message),
+    isStuck: true,
+    replication: { outdatedGeneration: getGeneration(object) },
+  };
+}
