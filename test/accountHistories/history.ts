@@ -7,6 +7,7 @@ import { adoptDatabase, adoptUser, PASSWORD_BEFORE_ADOPTION } from "./adoption";
 import { UserAccessChecker, type Problem } from "./checkAccess";
 import type { UserWithPassword } from "./checkIdentity";
 import { checkContents, checkPhases, COMPROMISED, getReadyMessage, toResourceName } from "./checkResources";
+import type { ExpectedAccounts } from "./checkSecondSite";
 import { runQuery, tryLogin, type Client } from "./client";
 import { Dice } from "./dice";
 import {
@@ -145,6 +146,10 @@ export class History {
     this.lines.push("cluster: copy");
     const declared = this.checkers.map(({ name, passwords }) => [name, [...passwords.values()]] as const);
     await copy.check(this.state, new Map([...declared, [getSqlUserName(this.state), [SQL_PASSWORD]]]));
+  }
+
+  get expected(): ExpectedAccounts {
+    return { state: this.state, users: this.checkers };
   }
 
   private advance(next: State): void {

@@ -8,6 +8,7 @@ import { Dice } from "./dice";
 import { History, type HistoryOptions } from "./history";
 import type { ClusterEvent } from "./model/steps";
 import { RestoredCopy } from "./restoredCopy";
+import { loseSite } from "./secondSite";
 import { SharedCluster } from "./sharedCluster";
 
 /** Seeds 1 to 25 form the first group, and so on. A history is therefore the same when it runs alone. */
@@ -17,6 +18,12 @@ const STEPS_BETWEEN_EVENTS = 2;
 export const getGroupNumber = (seed: number): number => Math.floor((seed - 1) / GROUP_SIZE);
 
 export const usesGroupReplication = (group: number): boolean => group % 4 === 2;
+
+const hasSecondSite = (group: number, { without }: HistoryOptions): boolean =>
+  !without.includes("site") && !usesGroupReplication(group);
+
+const createBuiltInHistory = (group: number, shared: SharedCluster, { without }: HistoryOptions) =>
+  without.includes("builtIn") ? undefined : new BuiltInHistory(group, shared);
 
 function planEvents(group: number, without: readonly string[]): ClusterEvent[] {
   const dice = new Dice(-1 - group);
@@ -78,7 +85,7 @@ export async function runGroup(seeds: readonly number[], options: GroupOptions):
     };
     histories.push(...seeds.map((seed) => new History(seed, shared, server, options)));
     await runAll("set up", (history) => history.setUp());
-    const builtIn = options.without.includes("builtIn") ? undefined : new BuiltInHistory(group, shared);
+    const builtIn = createBuiltInHistory(group, shared, options);
     for (const event of planEvents(group, options.without)) {
       if (reports.size === seeds.length) break;
       await runSteps();
@@ -104,6 +111,7 @@ export async function runGroup(seeds: readonly number[], options: GroupOptions):
     }
     await runSteps();
     await runAll("last check", (history) => history.check());
+    if (hasSecondSite(group, options)) await loseSite(shared, histories, runAll);
     return [...reports.values()];
   } catch (error) {
     const report = [

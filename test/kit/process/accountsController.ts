@@ -38,6 +38,11 @@ export class LoopbackAccountsController {
   clockSkewMs = 0;
   /** What the cluster's reconcile has planned for the application and root Secrets. */
   builtInLogins: readonly DesiredLogin[] = [];
+  /** Is added to every spec that `changeCluster` stores. */
+  clusterSpec: MySQLClusterSpec = {};
+  /** Replaces the simulated reconcile of the cluster. */
+  reconcileCluster: ((registry: AccountController["clusterRegistry"]) => Promise<unknown>) | undefined;
+  private isReconcilingCluster = false;
   private readonly controller: AccountController;
   private readonly timers: readonly NodeJS.Timeout[];
   private uidCounter = 0;
@@ -70,7 +75,13 @@ export class LoopbackAccountsController {
         }),
     });
     const watch = (): void => this.deliverWatchEvents();
-    const follow = (): void => void this.findLeader().catch(() => undefined);
+    const follow = (): void => {
+      if (this.isReconcilingCluster) return;
+      this.isReconcilingCluster = this.reconcileCluster !== undefined;
+      void (this.reconcileCluster?.(this.controller.clusterRegistry) ?? this.findLeader())
+        .catch((error: unknown) => this.logLines.push(String(error)))
+        .finally(() => (this.isReconcilingCluster = false));
+    };
     const sweep = (): void => void this.controller.sweep();
     this.timers = [
       setInterval(watch, WATCH_MS),
@@ -128,7 +139,12 @@ export class LoopbackAccountsController {
   }
 
   changeCluster(spec: MySQLClusterSpec): void {
-    this.kube.put(buildSampleCluster(spec, { annotations: { [ANNOTATION.initialised]: "true" } }));
+    this.kube.put(
+      buildSampleCluster(
+        { ...spec, ...this.clusterSpec },
+        { annotations: { [ANNOTATION.initialised]: "true" } },
+      ),
+    );
   }
 
   applyUser(name: string, spec: Omit<MySQLUserSpec, "cluster"> = {}): void {
