@@ -50,6 +50,7 @@ import type { MysqlCredentials, AccountSecrets } from "../../mysqld/options";
 import { listUnconfirmedSecrets } from "./confirmedSecrets";
 import { buildKillProcedures } from "./killProcedures";
 import { buildLinkAccountStatements, READ_ACTIVE_LINK_ACCOUNT } from "./linkAccount";
+import { revokePlainTablePrivilege } from "./plainTablePrivilege";
 import { watchForShadowingAccounts } from "./shadowingAccounts";
 import { reconcileRootAccess, type StatementRunner } from "./rootAccess";
 import {
@@ -203,6 +204,10 @@ async function provision(server: MysqldServer, mayHaveStaleSecret: boolean): Pro
   }
   await attempt("root's definer privilege", () => grantDefinerPrivilege(server, session, secrets));
   await attempt("root's binary log privilege", () => grantStreamPrivilege(server, secrets, { read, change }));
+  if (server.keyring)
+    await attempt("the privilege to create plain tables", () =>
+      revokePlainTablePrivilege(listAgentUsernames(secrets), { read, change }),
+    );
   if (failures.length > 0) throw new Error(failures.join("; "));
 }
 

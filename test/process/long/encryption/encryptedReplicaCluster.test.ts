@@ -53,6 +53,7 @@ test("replicated DDL creates encrypted databases and tables, even if it asks for
   };
   await runAll(await sites.leader("a"), [
     "SET SESSION binlog_transaction_compression=ON",
+    "GRANT CREATE, TABLE_ENCRYPTION_ADMIN ON *.* TO app",
     "CREATE DATABASE fresh",
     "CREATE DATABASE dumped /*!80016 DEFAULT ENCRYPTION='N' */",
     "CREATE TABLESPACE shared",
@@ -80,4 +81,19 @@ test("after the promotion, new tables are encrypted, and the plain former source
   await expectNoPlainRows("fresh.later");
   await sites.waitForStatus("a", ({ problem = "" }) => problem.includes("the source is encrypted"));
   expect(await (await sites.leader("a")).sql("SHOW TABLES FROM fresh LIKE 'later'")).toEqual([]);
+});
+
+test("neither root nor a replicated account can create a plain table", async () => {
+  const primary = await sites.leader("b");
+  const holders =
+    "SELECT user FROM mysql.global_grants WHERE priv = 'TABLE_ENCRYPTION_ADMIN' AND user IN ('root', 'app')";
+  await waitUntil("the revocation", async () => (await primary.sql(holders)).length === 0);
+  await primary.waitForApplicationLogin();
+  const session = await primary.connect();
+  for (const statement of [
+    "CREATE DATABASE plain ENCRYPTION='N'",
+    `CREATE TABLE fresh.plain ${COLUMNS} ENCRYPTION='N'`,
+  ])
+    await expect(session.query(statement)).rejects.toThrow(/encryption differ/);
+  await session.end();
 });
