@@ -2,7 +2,7 @@
  * Acts as the controller in an in-place restore: stops the cluster and restarts it on the data staged on one
  * member.
  */
-import { deepStrictEqual } from "node:assert";
+import { partialDeepStrictEqual } from "node:assert";
 import type { InPlaceRestoreRequest } from "../../../api/wire/restore";
 import type { LoopbackCluster, LoopbackInstance } from "../process/cluster";
 import { waitUntil } from "../waits";
@@ -33,7 +33,8 @@ export class InPlaceRestoreDriver {
       return all.every(({ closed, role }) => closed === true && role !== "primary");
     });
     const ordered = await this.sendRequest({ step: "swap", take, clusterId });
-    deepStrictEqual(ordered, { status: 200, response: { done: false } });
+    // The response to a revert may also say that it locks accounts.
+    partialDeepStrictEqual(ordered, { status: 200, response: { done: false } });
     return clusterId;
   }
 
