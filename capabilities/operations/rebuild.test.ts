@@ -160,7 +160,8 @@ test("rebuild waits while an unmanaged Service has a name that the pod needs, ev
   expect(harness.getProgressMessage("act")).toBe(
     "Waiting for the name conflict with Service retail/shop-primary to be resolved, because it blocks shop-2.",
   );
-  expect(removed()).toEqual([]);
+  // Only the alias that would lead to the unmanaged Service is deleted.
+  expect(removed()).toEqual(["delete Service retail/shop"]);
 });
 
 test("a pool whose restart is blocked by a Service conflict does not delay the rebuild of a voter", async () => {

@@ -3,13 +3,14 @@
  * generated once, and the agents create the accounts. Later reconciles update the owner references, the
  * cluster ID, the CA certificate, the connection URLs and the logins of a replica cluster.
  */
+import { buildWithheldHostsPatch, withholdTakenHosts } from "../../core/cluster/publishedHosts";
 import { ANNOTATION, LABEL } from "../../../api/kinds/labels";
 import { resourceNames } from "../../../api/kinds/names";
 import { DEFAULT_APPLICATION } from "../../../api/plan/dataOrigin";
 import { getServiceMysqlPort } from "../../../api/plan/services";
 import { REQUIRED_SECRET_KEYS } from "../../../api/wire/paths";
 import type { ReconcileContext } from "../../core/reconciler/context";
-import { buildApplicationHosts, readApplicationHost } from "../../core/cluster/applicationHost";
+import { buildApplicationHosts, readApplicationAddresses } from "../../core/cluster/applicationHost";
 import { getClientCaBundle } from "../../core/cluster/secrets/clientCaBundle";
 import { diffIdentityAnnotations, diffSecretOwners } from "../../core/cluster/secrets/retainedSecrets";
 import {
@@ -41,7 +42,9 @@ export async function reconcileCredentials(
   const { cluster, name, namespace, settings } = context;
   const port = getServiceMysqlPort(context.cluster.spec.services.primary);
   const hosts = buildApplicationHosts(name, namespace, settings);
-  const endpoint = { host: await readApplicationHost(context), port, replicasHost: hosts.replicas };
+  const addresses = await readApplicationAddresses(context);
+  const endpoint = { host: addresses.host, port, replicasHost: hosts.replicas };
+  const publication = { ...addresses, namespace, clusterDomain: settings.clusterDomain };
   const authority = getClientCaBundle(context.secrets, name, context.observed.credentials?.authority);
   const newPassword = createPasswordGenerator(cluster.spec.passwords);
   const [root, app, system] = await awaitAllOrAggregateErrors([
@@ -50,7 +53,10 @@ export async function reconcileCredentials(
       context,
       resourceNames.appSecret(name),
       async () =>
-        buildAppSecretValues(endpoint, { ...getInitialNames(cluster), password: newPassword() }, authority),
+        withholdTakenHosts(
+          buildAppSecretValues(endpoint, { ...getInitialNames(cluster), password: newPassword() }, authority),
+          publication,
+        ),
       { [ANNOTATION.namespace]: namespace },
     ),
     // The cluster ID is also stored here, so that it survives the loss of either the MySQLCluster or this
@@ -75,12 +81,15 @@ export async function reconcileCredentials(
     clusterHosts: [hosts.main, hosts.primary, former.main, former.primary],
     formerReplicasHost: former.replicas,
   };
-  const updated = { ...app, data: { ...app.data, ...login } };
-  const data = {
-    ...login,
+  const restored = buildWithheldHostsPatch(app.data ?? {}, { ...publication, takenServices: [] });
+  const updated = { ...app, data: { ...app.data, ...restored, ...login } };
+  const desired = {
+    ...updated.data,
     ...buildAppSecretPatch(updated, authority, own),
     ...buildSplitKeysPatch(updated, endpoint, findSplitAddress(cluster, settings, endpoint.host)),
   };
+  const published = Object.entries({ ...desired, ...buildWithheldHostsPatch(desired, publication) });
+  const data = Object.fromEntries(published.filter(([key, value]) => value !== (app.data?.[key] ?? null)));
   const [storedRoot, storedApp] = await Promise.all([
     updateManagedSecret(context, root, { data: buildLoginPatch(root, logins.root) }),
     updateManagedSecret(context, app, { annotations, data: Object.keys(data).length > 0 ? data : undefined }),
@@ -92,7 +101,7 @@ export async function reconcileCredentials(
     ...(sourceMismatch !== undefined && { sourceMismatch }),
   };
   return {
-    applicationHost: endpoint.host,
+    applicationAddresses: addresses,
     secretProblems,
     loginSecrets: [storedApp, storedRoot],
     hasCopiedLogins: "password" in logins.app,

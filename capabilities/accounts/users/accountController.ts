@@ -2,6 +2,7 @@
  * Reconciles MySQLUsers and MySQLDatabases, with one queue entry per cluster. Watches trigger reconciles, and
  * a periodic resync catches changes made directly in MySQL, which produce no event.
  */
+import { findTakenServices } from "../../core/cluster/publishedHosts";
 import type { AccountsReport } from "../../../api/wire/accountsReport";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import { ANNOTATION, LABEL } from "../../../api/kinds/labels";
@@ -9,7 +10,7 @@ import { MYSQLDATABASE_KIND } from "../../../api/kinds/mysqldatabase";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { listGrants, MYSQLUSER_KIND } from "../../../api/kinds/mysqluser";
 import { mayReadBinlog } from "../../../api/plan/privileges";
-import { API_VERSION } from "../../../api/kinds/names";
+import { API_VERSION, resourceNames } from "../../../api/kinds/names";
 import { getClusterNamespace } from "../../../api/kinds/object";
 import type { AgentClient } from "../../../lib/agentClient/client";
 import type { ControllerSettings } from "../../core/cluster/settings";
@@ -209,12 +210,13 @@ export class AccountController {
   /** Reconciles the accounts and databases of the cluster with this "namespace/name" key. */
   async reconcile(key: string): Promise<ReconcileResult | undefined> {
     const objects = this.resources.listForCluster(key);
-    const access = this.clusterRegistry.get(key);
-    if (objects.length === 0 && !this.needsSettingsSync(key, access)) return undefined;
+    const registered = this.clusterRegistry.get(key);
+    if (objects.length === 0 && !this.needsSettingsSync(key, registered)) return undefined;
     const [namespace = "", name = ""] = key.split("/");
     const { dependencies } = this;
     const cluster = await dependencies.readCluster(namespace, name);
     if (cluster === undefined && objects.length === 0) return void this.clustersWithSettings.delete(key);
+    const access = registered && (await this.checkGatewayName(registered, cluster, objects));
     const isReplicated = this.clusterRegistry.isReplicated(key, cluster);
     const snapshot = { objects, cluster, access, isReplicated, now: dependencies.now() };
     let hasNewPassword = false;
@@ -362,6 +364,7 @@ export class AccountController {
       ...[[...versions], access.caBundle, access.host, access.port, access.splitAddress, passwords, tls],
       this.getAcceptedHashes(user).has(next ?? ""),
       this.findBinlogAddress({ user, access, cluster }),
+      access.takenServices ?? [],
       replicatedLogin,
       secretsAccess,
       secretsAccess === "existing" && user.status?.hosts,
@@ -387,6 +390,7 @@ export class AccountController {
       host: access.host,
       port: access.port,
       splitAddress: access.splitAddress,
+      takenServices: access.takenServices,
       binlogAddress: this.findBinlogAddress({ user, access, cluster }),
       cluster: {
         name: user.spec.cluster,
@@ -407,6 +411,21 @@ export class AccountController {
       if (!(error instanceof KubeError) || error.status !== 409) throw error;
       return reconcileUserSecrets({ ...context, isNewSecret: false }, user);
     });
+  }
+
+  /** The cluster's reconcile checks this name only once an account needs the gateway, which is after its Secret. */
+  private async checkGatewayName(
+    access: ClusterAccountContext,
+    cluster: MySQLCluster | undefined,
+    objects: readonly AccountResource[],
+  ): Promise<ClusterAccountContext> {
+    if (!cluster || cluster.status?.endpoints?.binlog !== undefined) return access;
+    const users = objects.filter(isUserResource);
+    if (!users.some((user) => this.findBinlogAddress({ user, access, cluster }))) return access;
+    const service = resourceNames.binlog(cluster.metadata.name);
+    const taken = await findTakenServices({ kube: this.dependencies.kube, cluster }, [service]);
+    const others = (access.takenServices ?? []).filter((one) => one !== service);
+    return { ...access, takenServices: [...others, ...taken] };
   }
 
   /** The gateway serves only a cluster that accepts writes. */

@@ -3,11 +3,12 @@
  * so permission to create MySQLUsers reveals nothing about other Secrets. The caller caches the result until
  * a watch reports a change.
  */
+import { buildWithheldHostsPatch } from "../../core/cluster/publishedHosts";
 import { ANNOTATION, LABEL } from "../../../api/kinds/labels";
 import { getAccountName, type MySQLUser } from "../../../api/kinds/mysqluser";
 import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
 import { COMPROMISE_KEY, createPasswordGenerator } from "../connection/password";
-import type { Secret } from "../../../lib/kube/objects";
+import { toObjectRef, type Secret } from "../../../lib/kube/objects";
 import { recordKubeEvents } from "../../../lib/kube/events";
 import {
   getClientCertificateSecretName,
@@ -54,6 +55,7 @@ import {
   type SecretProblem,
   type UserSecretsResult,
   getConnectionSecretName,
+  getHostPublication,
   PASSWORD_HASHES_KEY,
   ISSUED_AFTER_KEY,
   REPLICA_PASSWORD_KEY,
@@ -101,14 +103,23 @@ export async function reconcileUserSecrets(
       `Secret ${name} is managed by Porpoise. Set spec.password.secretName to a different Secret.`,
     );
   const isNew = context.isNewSecret && secretsAccess === "full";
-  const storedSecret = isNew ? undefined : await readCurrentUserSecret(kube, user, name);
-  if (storedSecret && !isSecretManagedForUser(storedSecret, user))
+  const found = isNew ? undefined : await readCurrentUserSecret(kube, user, name);
+  if (found && !isSecretManagedForUser(found, user))
     return buildSecretProblem(
       `Secret ${name} already exists and does not belong to this MySQLUser. Delete or rename one of them.`,
     );
+  const storedSecret = found && (await withholdStoredHosts(context, found));
   const target = { user, name, storedSecret, ...readHistory(context, user, storedSecret) };
   if (secretsAccess === "readOnly") return (await readStoredLogin(kube, target)) ?? notCreated;
   return secretsAccess === "full" || mayHaveAccount(target) ? reconcileLogin(context, target) : notCreated;
+}
+
+/** This comes first, because a problem with the password leaves the rest of the Secret as it is. */
+async function withholdStoredHosts(context: UserSecretsContext, secret: Secret): Promise<Secret> {
+  const data = buildWithheldHostsPatch(secret.data ?? {}, getHostPublication(context));
+  if (Object.keys(data).length === 0) return secret;
+  const { resourceVersion } = secret.metadata;
+  return context.kube.patch<Secret>(toObjectRef(secret), { metadata: { resourceVersion }, data });
 }
 
 /** A Secret exists before its account does, so it also stands for an account that the status has yet to show. */

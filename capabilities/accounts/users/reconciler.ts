@@ -36,7 +36,7 @@ import {
   type AgentTlsCredentials,
 } from "../../../lib/agentClient/client";
 import { findSplitAddress, type SplitAddress } from "../connection/splitAddress";
-import { readApplicationHost } from "../../core/cluster/applicationHost";
+import { readApplicationAddresses, type ApplicationAddresses } from "../../core/cluster/applicationHost";
 import { getClientCaBundle } from "../../core/cluster/secrets/clientCaBundle";
 import { getLeadershipKey } from "../../core/cluster/members/leadership";
 import type { Reconciler } from "../../core/reconciler/reconciler";
@@ -64,6 +64,8 @@ export interface ClusterAccountContext {
   readonly port: number;
   /** Set if a proxy splits reads from writes. */
   readonly splitAddress?: SplitAddress;
+  /** The Services whose names belong to something else. */
+  readonly takenServices?: readonly string[];
   /** The policy for user-chosen passwords. */
   readonly policy?: PasswordPolicy;
   /** The built-in accounts whose passwords are being rotated. */
@@ -150,12 +152,12 @@ export class ClusterAccountRegistry {
 
 /** Serialises the fields whose change requires an immediate reconcile. */
 function fingerprintContext(access: ClusterAccountContext | undefined): string {
-  const { leader, members, caBundle, host, port, splitAddress } = access ?? {};
+  const { leader, members, caBundle, host, port, splitAddress, takenServices } = access ?? {};
   const { policy, logins, pendingDrops, proxySecretVersions, behindRouter } = access ?? {};
   const agents = [leader?.address.ip, leader?.leadership, members];
   const site = [access?.source, access?.peerCluster, access?.loginKey, access?.secrets];
   const settings = [policy, logins, pendingDrops, access?.pendingLocks, proxySecretVersions, behindRouter];
-  return JSON.stringify([...agents, ...site, caBundle, host, port, splitAddress, ...settings]);
+  return JSON.stringify([...agents, ...site, caBundle, host, port, splitAddress, takenServices, ...settings]);
 }
 
 export const createAccountAccessReconciler = (registry: ClusterAccountRegistry): Reconciler => ({
@@ -163,8 +165,8 @@ export const createAccountAccessReconciler = (registry: ClusterAccountRegistry):
   permissions: ACCOUNT_PERMISSIONS,
   reconcile: async (context) => {
     const key = `${context.namespace}/${context.name}`;
-    const host = context.observed.applicationHost ?? (await readApplicationHost(context));
-    const access = { ...buildAccountContext(context, host), ...describeSiteRole(context) };
+    const addresses = context.observed.applicationAddresses ?? (await readApplicationAddresses(context));
+    const access = { ...buildAccountContext(context, addresses), ...describeSiteRole(context) };
     const { logins, secrets, ...builtIn } = await reconcileBuiltInLogins(context, registry, access);
     // A removed policy is sent as an empty one, so that its settings are cleared from the accounts.
     const policy = buildPasswordPolicy(context.cluster.spec.passwords) ?? (registry.get(key)?.policy && {});
@@ -281,7 +283,10 @@ const joinLoginSecretVersions = ({ secrets, name }: ReconcileContext): string =>
     .map((one) => secrets.get(one)?.metadata.resourceVersion ?? "")
     .join(" ");
 
-function buildAccountContext(context: ReconcileContext, host: string): ClusterAccountContext {
+function buildAccountContext(
+  context: ReconcileContext,
+  { host, takenServices }: ApplicationAddresses,
+): ClusterAccountContext {
   const { observed, clusterId, secrets, name } = context;
   const { writer } = context.members;
   const { credentials, instances = [] } = observed;
@@ -290,10 +295,10 @@ function buildAccountContext(context: ReconcileContext, host: string): ClusterAc
   const address = instance && getAgentAddress(context, instance);
   const port = getServiceMysqlPort(context.cluster.spec.services.primary);
   const splitAddress = findSplitAddress(context.cluster, context.settings, host);
-  if (!credentials || !writer || !address) return { caBundle, host, port, splitAddress };
+  if (!credentials || !writer || !address) return { caBundle, host, port, splitAddress, takenServices };
   const members = instances.flatMap((one) =>
     one.member === undefined || one.kind === "witness" ? [] : (getAgentAddress(context, one) ?? []),
   );
   const leader = { name: writer.name, leadership: getLeadershipKey(writer), address, credentials, clusterId };
-  return { caBundle, host, port, splitAddress, members, leader };
+  return { caBundle, host, port, splitAddress, takenServices, members, leader };
 }

@@ -1,4 +1,9 @@
 /** Writes the connection Secret of a MySQLUser, and takes the steps of a password change. */
+import {
+  buildWithheldHost,
+  withholdTakenHosts,
+  type HostPublication,
+} from "../../core/cluster/publishedHosts";
 import { computeMaxPasswordAgeMs } from "../../../api/kinds/passwordAge";
 import { ANNOTATION } from "../../../api/kinds/labels";
 import { getAccountName, type MySQLUser } from "../../../api/kinds/mysqluser";
@@ -40,6 +45,7 @@ export interface UserSecretsContext {
   readonly host: string;
   readonly port: number;
   readonly splitAddress?: SplitAddress;
+  readonly takenServices?: readonly string[];
   /** Set if the user reads the binary log through the gateway. */
   readonly binlogAddress?: BinlogAddress;
   readonly overlapMs: number;
@@ -71,7 +77,7 @@ export interface PreparedUserLogin {
   /** On a replica cluster: a promotion would not apply the desired password. */
   readonly isOutdated?: boolean;
   readonly compromise?: CompromiseRecord;
-  /** Set if the desired password cannot be used, while `record` must still be applied. */
+  /** Set if the desired password or an address cannot be used, while `record` must still be applied. */
   readonly problem?: SecretProblem;
   /** Set if the Secrets could not be updated. The account then keeps its previous passwords. */
   readonly failure?: AccountApiFailure;
@@ -174,15 +180,19 @@ export async function updateConnectionSecret(
 }
 
 export async function publishLogin(
-  { kube, cluster, caBundle, host, port, splitAddress, binlogAddress }: UserSecretsContext,
+  context: UserSecretsContext,
   target: LoginTarget,
   { password, next, record }: PasswordRotationState,
 ): Promise<PreparedUserLogin> {
+  const { kube, cluster, caBundle, host, port, splitAddress, binlogAddress } = context;
+  const publication = getHostPublication(context);
   const { user, name, compromise, replicaPassword } = target;
   const login = { username: getAccountName(user), password, database: findDefaultDatabase(user.spec) };
   const needsTls = requiresTls(user);
   const input = { ...login, cluster, caBundle, host, port, needsTls };
-  const gateway = selectGatewayAsHost(binlogAddress, decodeSecretValue(target.storedSecret, "host"));
+  const stored = { host: decodeSecretValue(target.storedSecret, "host") };
+  const { host: storedHost = "" } = withholdTakenHosts(stored, { ...publication, takenServices: [] });
+  const gateway = selectGatewayAsHost(binlogAddress, storedHost);
   const values = {
     ...buildConnectionSecretValues({ ...input, ...gateway }),
     ...(binlogAddress && { "binlog-host": binlogAddress.host, "binlog-port": String(binlogAddress.port) }),
@@ -195,10 +205,40 @@ export async function publishLogin(
     ...(replicaPassword && { [REPLICA_PASSWORD_KEY]: JSON.stringify(replicaPassword) }),
     ...buildWithdrawalMark(user),
   };
-  await writeUserSecret(kube, target, { ...values, ...kept });
+  const published = withholdTakenHosts(values, publication);
+  await writeUserSecret(kube, target, { ...published, ...kept });
   const passwordsByHash = needsTls ? {} : mapHashesToPasswords(record, [password, next, password.trim()]);
   const plainPasswords = password === "" ? [] : listActivePasswords(password, next);
-  return { secret: name, record, compromise, passwords: passwordsByHash, plainPasswords };
+  const problem = describeWithheldHost(name, published, publication);
+  return {
+    secret: name,
+    record,
+    compromise,
+    passwords: passwordsByHash,
+    plainPasswords,
+    ...(problem && { problem }),
+  };
+}
+
+export const getHostPublication = ({ cluster, takenServices }: UserSecretsContext): HostPublication => ({
+  namespace: cluster.namespace,
+  clusterDomain: cluster.domain,
+  takenServices,
+});
+
+function describeWithheldHost(
+  secret: string,
+  values: Readonly<Record<string, string>>,
+  { namespace, takenServices = [] }: HostPublication,
+): SecretProblem | undefined {
+  const service = takenServices.find((one) => Object.values(values).includes(buildWithheldHost(one)));
+  if (service === undefined) return undefined;
+  const alternative =
+    values["binlog-host"] === buildWithheldHost(service) ? ", or set spec.binlogAccess: direct" : "";
+  return {
+    reason: "NameTaken",
+    message: `Service ${namespace}/${service} does not belong to the cluster, so Secret ${secret} has a host that does not resolve in its place. Delete that Service${alternative}.`,
+  };
 }
 
 function readPasswordState(

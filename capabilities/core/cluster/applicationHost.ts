@@ -4,15 +4,13 @@
  * has the name `<c>`, or if the MySQL server certificate is valid only for `<c>-primary`.
  */
 import { X509Certificate } from "node:crypto";
-import { LABEL } from "../../../api/kinds/labels";
 import { resourceNames } from "../../../api/kinds/names";
-import { findForeignObject } from "../../../lib/kube/foreign";
-import { buildClusterOwnerReference, type KubeObject, type Secret } from "../../../lib/kube/objects";
-import type { KubeClient } from "../../../lib/kube/port";
+import { hasBinlogService, hasProxy } from "../../../api/plan/services";
+import type { Secret } from "../../../lib/kube/objects";
 import type { DefaultedCluster } from "./cluster";
+import { findTakenServices, type ServiceLookupContext } from "./publishedHosts";
 import { decodeSecretValue } from "./secrets/secrets";
 import type { ControllerSettings } from "./settings";
-import type { KubeObjectCache } from "../../../lib/kube/cache";
 
 export interface ApplicationHosts {
   readonly main: string;
@@ -48,9 +46,7 @@ export function selectHostByCertificate(
   return !isValidFor(main) && isValidFor(primary) ? primary : main;
 }
 
-interface ApplicationHostContext {
-  readonly kube: Pick<KubeClient, "get">;
-  readonly cache?: Pick<KubeObjectCache, "get" | "isNamespaceSynced">;
+interface ApplicationHostContext extends ServiceLookupContext {
   readonly cluster: DefaultedCluster;
   readonly name: string;
   readonly namespace: string;
@@ -58,22 +54,27 @@ interface ApplicationHostContext {
   readonly secrets: ReadonlyMap<string, Secret>;
 }
 
-export async function readApplicationHost(context: ApplicationHostContext): Promise<string> {
-  const { kube, cache, cluster, name, namespace, settings, secrets } = context;
+export interface ApplicationAddresses {
+  readonly host: string;
+  /** The Services of a Secret or the status that belong to something else (publishedHosts.ts). */
+  readonly takenServices: readonly string[];
+}
+
+export async function readApplicationAddresses(
+  context: ApplicationHostContext,
+): Promise<ApplicationAddresses> {
+  const { cluster, name, namespace, settings, secrets } = context;
+  const [main, primary] = [resourceNames.service(name), resourceNames.primaryService(name)];
+  const takenServices = await findTakenServices(context, [
+    main,
+    primary,
+    resourceNames.replicasService(name),
+    ...(hasProxy(cluster.spec) ? [resourceNames.proxy(name)] : []),
+    ...(hasBinlogService(cluster.spec) ? [resourceNames.binlog(name)] : []),
+  ]);
   const hosts = buildApplicationHosts(name, namespace, settings);
-  const service = resourceNames.service(name);
-  const ref = { apiVersion: "v1", kind: "Service", namespace, name: service };
-  // The applier determines the Service's owner from the same sources.
-  const cached = cache?.isNamespaceSynced(namespace) ? cache.get(ref) : undefined;
-  const stored = cached ?? (await kube.get<KubeObject>(ref));
-  const expectedMetadata = {
-    name: service,
-    labels: { [LABEL.cluster]: name },
-    ownerReferences: [buildClusterOwnerReference(cluster)],
-  };
-  if (findForeignObject(stored, { metadata: expectedMetadata }, "no pod")) return hosts.primary;
-  return selectHostByCertificate(
-    hosts,
-    decodeSecretValue(secrets.get(resourceNames.tlsSecret(name)), "tls.crt"),
-  );
+  const certificate = decodeSecretValue(secrets.get(resourceNames.tlsSecret(name)), "tls.crt");
+  // `<c>` is an alias of `<c>-primary`, so it is not created while that name is taken.
+  const hasMain = !takenServices.includes(main) && !takenServices.includes(primary);
+  return { host: hasMain ? selectHostByCertificate(hosts, certificate) : hosts.primary, takenServices };
 }

@@ -208,8 +208,8 @@ test("creates a cluster within its budget of API requests, and makes none for th
   harness.simulateHealthyMembers();
   const primary = await countRequests();
   expect(harness.cluster().status?.phase).toBe("Ready");
-  // The budget until Ready is 66, of which admission uses four.
-  expect(objects + pods + primary).toBeLessThanOrEqual(62);
+  // The budget until Ready is 68, of which admission uses four.
+  expect(objects + pods + primary).toBeLessThanOrEqual(64);
   expect(await countRequests()).toBeLessThanOrEqual(8); // Annotates the system Secret.
   expect(await countRequests()).toBe(0);
   cache.stop();

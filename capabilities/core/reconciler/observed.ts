@@ -2,6 +2,7 @@
  * The data that reconcilers pass to later reconcilers and to the status during one reconcile.
  * reconcilerOrder.ts declares which reconciler reads and writes each field.
  */
+import type { ApplicationAddresses } from "../cluster/applicationHost";
 import type { Secret } from "../../../lib/kube/objects";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import type { MyCnfOptions } from "../../../api/plan/effectiveOptions";
@@ -52,8 +53,8 @@ export interface ObservedClusterState {
   readonly durability: { readonly value: "process" | "disk"; readonly isMigrated?: boolean };
   /** The fingerprint of the encryption key in the user's Secret. It must not be published. */
   readonly keyFingerprint: string;
-  /** The host in the Secrets of the cluster's applications. */
-  readonly applicationHost: string;
+  /** The host in the Secrets of the cluster's applications, and the Services that must not be named. */
+  readonly applicationAddresses: ApplicationAddresses;
   /** The instances' MySQL options, followed by those of each pool. */
   readonly options: MyCnfOptions;
   readonly poolOptions: Readonly<Record<string, MyCnfOptions>>;

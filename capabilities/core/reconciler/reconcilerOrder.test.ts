@@ -34,10 +34,10 @@ test("rejects a missing or duplicate reconciler", () => {
 });
 
 test.each<[string, Reconciler["reconcile"]]>([
-  ["reads", async ({ observed }) => ({ publishError: observed.applicationHost })],
-  ["writes", async () => ({ applicationHost: "shop" })],
+  ["reads", async ({ observed }) => ({ publishError: observed.keyFingerprint })],
+  ["writes", async () => ({ keyFingerprint: "shop" })],
 ])("the test kit fails a reconciler that %s an undeclared field", async (access, reconcile) => {
   const reconciler = enforceDeclaredDataFlow({ name: "endpoints", reconcile });
-  const context = { observed: { applicationHost: "shop" } } as ReconcileContext;
-  await expect(reconciler.reconcile(context)).rejects.toThrow(`endpoints ${access} applicationHost`);
+  const context = { observed: { keyFingerprint: "shop" } } as ReconcileContext;
+  await expect(reconciler.reconcile(context)).rejects.toThrow(`endpoints ${access} keyFingerprint`);
 });

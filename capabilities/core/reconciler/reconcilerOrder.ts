@@ -26,7 +26,7 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
   accounts: {
     after: ["tls"],
     reads: ["credentials"],
-    writes: ["applicationHost", "secretProblems", "loginSecrets", "hasCopiedLogins"],
+    writes: ["applicationAddresses", "secretProblems", "loginSecrets", "hasCopiedLogins"],
   },
   config: { writes: ["options", "poolOptions"] },
   services: {},
@@ -87,7 +87,7 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
   declared: {
     after: ["members"],
     reads: [
-      "applicationHost",
+      "applicationAddresses",
       "credentials",
       "instances",
       "sourceCluster",

@@ -1,4 +1,5 @@
 /** Applies the cluster's Services, and deletes obsolete ones together with the agents' EndpointSlices. */
+import { findTakenServices } from "../../core/cluster/publishedHosts";
 import { LABEL } from "../../../api/kinds/labels";
 import { hasProxy, needsDualStackAddresses } from "../../../api/plan/services";
 import { computeChangePlan } from "../../../api/plan/plan";
@@ -38,12 +39,15 @@ export async function reconcileServices(context: ReconcileContext): Promise<Part
 
 /**
  * The main Service switches to the proxies once one is ready, and stays there until they are disabled.
- * Otherwise every brief proxy outage would make all clients bypass them.
+ * Otherwise every brief proxy outage would make all clients bypass them. It is never an alias of a taken Service.
  */
-async function chooseMainServiceTarget(context: ReconcileContext): Promise<"primary" | "proxy"> {
-  if (!hasProxy(context.cluster.spec)) return "primary";
-  if (hasReadyProxy(await readProxyWorkloads(context))) return "proxy";
-  return (await isMainServiceRoutedToProxies(context)) ? "proxy" : "primary";
+async function chooseMainServiceTarget(context: ReconcileContext): Promise<"primary" | "proxy" | "none"> {
+  const isFree = async (service: string) => (await findTakenServices(context, [service])).length === 0;
+  const usesProxy =
+    hasProxy(context.cluster.spec) &&
+    (hasReadyProxy(await readProxyWorkloads(context)) || (await isMainServiceRoutedToProxies(context)));
+  if (usesProxy && (await isFree(resourceNames.proxy(context.name)))) return "proxy";
+  return (await isFree(resourceNames.primaryService(context.name))) ? "primary" : "none";
 }
 
 /**

@@ -1,7 +1,12 @@
 /** The reconcilers that manage the Services and check that they route to the primary. */
 import { resourceNames } from "../../../api/kinds/names";
 import { MANAGED_RESOURCE_VERBS } from "../../../api/kinds/permissions";
-import { getServiceMysqlPort, hasBinlogService, SERVICE_DEFINITIONS } from "../../../api/plan/services";
+import {
+  getServiceMysqlPort,
+  hasBinlogService,
+  SERVICE_DEFINITIONS,
+  type ConfigurableServiceFields,
+} from "../../../api/plan/services";
 import { ObjectApplyError } from "../../../lib/kube/apply";
 import { isStopRequested } from "../../core/cluster/cluster";
 import { formatTermPhrase } from "../../core/cluster/members/leadership";
@@ -50,22 +55,22 @@ export const servicesReconciler: Reconciler = {
   isHarmlessToPods: (error) =>
     error instanceof ObjectApplyError && error.failures.every(({ dependents }) => dependents === "no pod"),
   reconcile: reconcileServices,
-  status({ cluster: { metadata, spec } }) {
+  status({ cluster: { metadata, spec, status }, observed: { applicationAddresses, foreignObjects = [] } }) {
+    if (!applicationAddresses && status?.endpoints) return { endpoints: status.endpoints };
+    const taken =
+      applicationAddresses?.takenServices ??
+      foreignObjects.flatMap(({ ref }) => (ref.kind === "Service" ? [ref.name] : []));
     const { name, namespace } = metadata;
-    const [primary, replicas] = [
-      getServiceMysqlPort(spec.services.primary),
-      getServiceMysqlPort(spec.services.replicas),
-    ];
-    return {
-      endpoints: {
-        service: `${resourceNames.service(name)}.${namespace}.svc:${primary}`,
-        primary: `${resourceNames.primaryService(name)}.${namespace}.svc:${primary}`,
-        replicas: `${resourceNames.replicasService(name)}.${namespace}.svc:${replicas}`,
-        ...(hasBinlogService(spec) && {
-          binlog: `${resourceNames.binlog(name)}.${namespace}.svc:${getServiceMysqlPort(spec.services.binlog)}`,
-        }),
-      },
+    const publish = (service: string, fields: ConfigurableServiceFields | undefined): string | undefined =>
+      taken.includes(service) ? undefined : `${service}.${namespace}.svc:${getServiceMysqlPort(fields)}`;
+    const primary = publish(resourceNames.primaryService(name), spec.services.primary);
+    const endpoints = {
+      service: primary && publish(resourceNames.service(name), spec.services.primary),
+      primary,
+      replicas: publish(resourceNames.replicasService(name), spec.services.replicas),
+      binlog: hasBinlogService(spec) ? publish(resourceNames.binlog(name), spec.services.binlog) : undefined,
     };
+    return { endpoints: Object.fromEntries(Object.entries(endpoints).filter(([, address]) => address)) };
   },
 };
 

@@ -128,10 +128,10 @@ function buildPerInstanceServices(location: ClusterLocation, spec: MySQLClusterS
 export function buildClusterServices(
   location: ClusterLocation,
   spec: MySQLClusterSpec,
-  routeTo?: "primary" | "proxy",
+  routeTo?: "primary" | "proxy" | "none",
 ): Service[] {
   return [
-    buildMainService(location, routeTo),
+    ...(routeTo === "none" ? [] : [buildMainService(location, routeTo)]),
     ...buildDataServices(location, spec),
     buildHeadlessService(location),
     ...buildPoolServices(location, spec),
