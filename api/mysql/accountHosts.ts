@@ -52,18 +52,21 @@ export function hostsMayOverlap(a: string, b: string): boolean {
   return hostIncludes(wideA, wideB) || hostIncludes(wideB, wideA);
 }
 
+const CIDR = /\/\d+$/;
+
 /** Whether MySQL could choose the account with the host `first` for a client of `second`. */
-export function hostMayShadow(first: string, second: string): boolean {
+export function hostMayShadow(first: string, second: string, prefersWiderCidr = false): boolean {
   const [a, b] = [rankHost(first), rankHost(second)];
-  return (a.notation - b.notation || b.length - a.length) <= 0 && hostsMayOverlap(first, second);
+  const byLength = prefersWiderCidr && CIDR.test(first) ? a.length - b.length : b.length - a.length;
+  return (a.notation - b.notation || byLength) <= 0 && hostsMayOverlap(first, second);
 }
 
 /**
  * MySQL tries addresses, then CIDR notation, then netmask notation and then patterns, whatever their width. Within a
- * notation, the longest prefix comes first.
+ * notation, the longest prefix comes first, unless the series has `prefersWiderCidr`.
  */
 function rankHost(host: string): { readonly notation: number; readonly length: number } {
-  const notation = [/^[\d.]+$/, /\/\d+$/, /\//, /^/].findIndex((form) => form.test(host));
+  const notation = [/^[\d.]+$/, CIDR, /\//, /^/].findIndex((form) => form.test(host));
   if (notation < 3) return { notation, length: parseIpv4Network(host)?.bits ?? 0 };
   const wildcardAt = host.search(/[%_]/);
   return { notation, length: host === "%" ? -1 : wildcardAt < 0 ? Number.MAX_SAFE_INTEGER : wildcardAt };

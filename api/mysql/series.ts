@@ -31,6 +31,8 @@ export interface MysqlSeries {
    * limit.
    */
   readonly jsonHoursMax?: number;
+  /** Of two accounts whose hosts are in CIDR notation, a client gets the wider one. Seen in 8.0.33 and 8.4.2. */
+  readonly prefersWiderCidr?: boolean;
   /** Variables that are set on the running server unless the user configures them. */
   readonly runtimeDefaults?: Readonly<Record<string, string>>;
 }
@@ -44,7 +46,7 @@ export const DEFINER_PRIVILEGES = {
   now: ["SET_ANY_DEFINER", "ALLOW_NONEXISTENT_DEFINER"],
 } as const;
 
-const BEFORE_9 = { lacksTypes: ["vector"], jsonHoursMax: 31 };
+const BEFORE_9 = { lacksTypes: ["vector"], jsonHoursMax: 31, prefersWiderCidr: true };
 const SINCE_8_4 = {
   definerPrivileges: DEFINER_PRIVILEGES.now,
   resetBinlogSql: "RESET BINARY LOGS AND GTIDS",

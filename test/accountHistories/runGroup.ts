@@ -82,6 +82,7 @@ export async function runGroup(seeds: readonly number[], options: GroupOptions):
       levels: await readPrivilegeLevels(shared.primary),
       foldsCase,
       hasGrantBugs: TESTED_MYSQL_VERSION === "8.0.33",
+      prefersWiderCidr: TESTED_MYSQL_SERIES.startsWith("8."),
     };
     histories.push(...seeds.map((seed) => new History(seed, shared, server, options)));
     await runAll("set up", (history) => history.setUp());

@@ -33,7 +33,7 @@ const buildAccounts = (
     ...state,
   }));
 
-interface Situation extends Pick<UserPlanContext, "closedAccounts" | "definers"> {
+interface Situation extends Pick<UserPlanContext, "closedAccounts" | "definers" | "prefersWiderCidr"> {
   readonly isClosed?: boolean;
   readonly namesakes?: readonly ExistingMysqlAccount[];
 }
@@ -131,6 +131,16 @@ test.each<[string, string[], RegExp | undefined]>([
     ...[host, ...substitutes].map((one) => `'api'@'${one}' created`),
     `'api'@'${WIDE}' closed`,
   ]);
+  expect(plan.problem).toEqual(problem && expect.stringMatching(problem));
+});
+
+test.each([
+  ["172.20.%", /^Clients of 172.20.% may be refused, [^C]* single addresses.$/],
+  ["172.20.0.0/16", /^Clients of 172.20.0.0\/16 may be refused/],
+  ["172.20.0.1", undefined],
+])("a server that prefers the wider CIDR host closes the definer too, and reports on %s", (host, problem) => {
+  const plan = planEdit({ hosts: [WIDE] }, { hosts: [host] }, { ...DEFINER, prefersWiderCidr: true });
+  expect(listAccountChanges(plan)).toContain(`'api'@'${WIDE}' closed`);
   expect(plan.problem).toEqual(problem && expect.stringMatching(problem));
 });
 

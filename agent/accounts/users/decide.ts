@@ -26,6 +26,8 @@ export interface UserPlanContext extends DesiredAccountContext {
   readonly checkReservedName: (name: string) => string | undefined;
   /** The digest of the stored objects of each user@host that defines any. */
   readonly definers?: ReadonlyMap<string, string>;
+  /** As in api/mysql/series.ts. */
+  readonly prefersWiderCidr?: boolean | undefined;
   /** Returns the password hashes of streaming accounts. If absent, none is planned. */
   readonly listStreamingHashes?: () => readonly string[];
 }
@@ -106,7 +108,7 @@ function planPresentUser(
   const why = [
     ...user.roles.flatMap((role) => checkRole(role) ?? []),
     ...plans.flatMap((one) => one.problem ?? []),
-    ...describeShadowedHosts(user.name, hosts, closedHosts),
+    ...describeShadowedHosts(user.name, hosts, closedHosts, context.prefersWiderCidr),
     ...others.flatMap((other) => describeNamesake(other, desired, user)),
   ];
   const hasAllPasswords = mayCreate && desired.every((one) => hasPasswords(one, context));

@@ -7,6 +7,7 @@ import type { DesiredAccounts, DesiredLogin, DesiredUser } from "../../../api/wi
 import { buildDefinedObjectsSql } from "../../../api/mysql/definers";
 import { CREATE_DATABASE_OWNER_TABLE_SQL, CLOSED_ATTRIBUTE } from "../../../api/mysql/initialData";
 import { quoteAccount } from "../../../api/mysql/quote";
+import { getSeriesFeatures } from "../../../api/mysql/series";
 import { haveOverlappingGrantPatterns } from "../../../api/plan/privileges";
 import { getStreamingUsername, isStreamingUsername } from "../../../api/mysql/binlogAccount";
 import { listStreamingHashes } from "../binlog/streamingHashes";
@@ -191,7 +192,7 @@ export function splitIntoBatches<T>(all: readonly T[], size: number): readonly (
   return Array.from({ length: count }, (_, at) => all.slice(at * size, (at + 1) * size));
 }
 
-interface ExistingUsers extends Pick<UserPlanContext, "accounts" | "partialRevokes"> {
+interface ExistingUsers extends Pick<UserPlanContext, "accounts" | "partialRevokes" | "prefersWiderCidr"> {
   readonly foldsNames: boolean;
   readonly otherRows: Readonly<Record<string, readonly SqlRow[] | undefined>>;
 }
@@ -205,7 +206,7 @@ export async function readUsers(
   const names = [...new Set(users.map(({ name }) => name))];
   const [[option = {}] = [], ...found] = await session.batch(
     [
-      "SELECT @@global.partial_revokes literal, @@global.lower_case_table_names folds",
+      "SELECT @@global.partial_revokes literal, @@global.lower_case_table_names folds, @@version version",
       ...Object.values(otherQueries),
       ...(names.length === 0 ? [] : buildSelectGrantTablesSql(names)),
     ],
@@ -216,6 +217,7 @@ export async function readUsers(
     accounts: parseGrantTableRows(found.slice(keys.length)),
     partialRevokes: Number(option["literal"]) === 1,
     foldsNames: Number(option["folds"]) > 0,
+    prefersWiderCidr: getSeriesFeatures(String(option["version"])).prefersWiderCidr,
     otherRows: Object.fromEntries(keys.map((key, at) => [key, found[at]])),
   };
 }

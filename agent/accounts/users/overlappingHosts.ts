@@ -28,13 +28,18 @@ export function describeShadowedHosts(
   user: string,
   hosts: readonly string[],
   closed: readonly string[],
+  prefersWiderCidr = false,
 ): string[] {
-  return hosts.flatMap((host) => {
+  const notation = prefersWiderCidr ? "single addresses" : "networks in CIDR notation";
+  const isSubstitute = (host: string): boolean =>
+    hosts.some((one) => one !== host && formatCidrHost(one) === host);
+  const declared = hosts.filter((host) => !isSubstitute(host));
+  return declared.flatMap((host) => {
     const forms = hosts.filter((one) => one === host || one === formatCidrHost(host));
-    const shadow = closed.find((one) => forms.every((form) => hostMayShadow(one, form)));
+    const shadow = closed.find((one) => forms.every((form) => hostMayShadow(one, form, prefersWiderCidr)));
     return shadow === undefined
       ? []
-      : `Clients of ${host} may be refused, because MySQL prefers the locked account ${user}@${shadow}, which is kept for its stored objects. Drop or reassign these objects, or write the host as addresses or as networks in CIDR notation.`;
+      : `Clients of ${host} may be refused, because MySQL prefers the locked account ${user}@${shadow}, which is kept for its stored objects. Drop or reassign these objects, or write the host as ${notation}.`;
   });
 }
 

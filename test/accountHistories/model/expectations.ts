@@ -13,7 +13,9 @@ export interface Login {
 /** Returns the account as which the client is logged in, or undefined if it is refused. */
 export function logIn(user: User, { address, transport, password }: Login): Account | undefined {
   const host = Object.keys(HOSTS).find(
-    (one) => HOSTS[one]?.includes(address) && user.accounts.some((account) => account.host === one),
+    (one) =>
+      HOSTS[one]?.includes(address) &&
+      user.accounts.some((account) => account.host === one && !account.isShadowed),
   );
   const account = user.accounts.find((one) => one.host === host);
   const isAccepted = user.passwords.includes(password) && !isStricter(user.require, transport);

@@ -18,6 +18,8 @@ export interface Account {
   roles: string[];
   /** Its write privileges on `*.*` may be granted on the pattern `%`, as they still are if it is retained. */
   mayUsePattern?: boolean;
+  /** MySQL prefers a closed account for all its clients. */
+  isShadowed?: boolean;
   /** The account remains only as a definer, and cannot log in. */
   isClosed: boolean;
 }
@@ -41,8 +43,8 @@ export interface User {
   withdrawnUpTo: number;
   isOverlapOver: boolean;
   compromises: number;
-  /** Why grants are not applied. */
-  obstacles: ("forbidden" | "refused" | "missingTable")[];
+  /** Why the spec does not take full effect. */
+  obstacles: ("forbidden" | "refused" | "missingTable" | "shadowed")[];
 }
 
 export interface Database {
@@ -65,6 +67,8 @@ export interface Server {
   readonly foldsCase: boolean;
   /** The server has the bugs that docs/accounts.md lists for MySQL 8.0.33. */
   readonly hasGrantBugs?: boolean;
+  /** MySQL 8 prefers the wider of two hosts in CIDR notation. */
+  readonly prefersWiderCidr?: boolean;
 }
 
 export interface State {

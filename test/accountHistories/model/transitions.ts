@@ -150,12 +150,15 @@ function converge(state: State): State {
   for (const user of state.users) if (!user.isRetained) convergeLogins(state, user);
   for (const user of state.users) {
     for (const account of user.accounts) account.roles = account.roles.filter((role) => isRole(state, role));
-    user.obstacles = [];
+    user.obstacles = listHostObstacles(user);
     if (user.spec && isPresent(user))
       for (const account of user.accounts) convergeGrants(state, user, user.spec, account);
   }
   return state;
 }
+
+const listHostObstacles = (user: User): User["obstacles"] =>
+  isPresent(user) && user.accounts.some(({ isShadowed }) => isShadowed) ? ["shadowed"] : [];
 
 const isRole = ({ users }: State, role: string): boolean =>
   users.some(
@@ -168,16 +171,26 @@ function convergeLogins(state: State, user: User): void {
   const isDefiner = (host: string): boolean => listDefinedObjects(state, user, host).length > 0;
   const isCovered = (host: string): boolean =>
     declared.some((one) => one === host || HOSTS[one]?.includes(host));
-  const isShadowed = isDefiner(WIDE_HOST) && !isCovered(WIDE_HOST);
+  const isWideHostClosed = isDefiner(WIDE_HOST) && !isCovered(WIDE_HOST);
   const hosts = [
     ...declared,
-    ...(isShadowed ? declared.flatMap((host) => SUBSTITUTE_HOSTS[host] ?? []) : []),
+    ...(isWideHostClosed ? declared.flatMap((host) => SUBSTITUTE_HOSTS[host] ?? []) : []),
   ];
   user.accounts = Object.keys(HOSTS).flatMap((host) => {
     if (!hosts.includes(host) && !isDefiner(host)) return [];
     const isClosed = !hosts.includes(host) && !isCovered(host);
+    const isShadowed = state.server.prefersWiderCidr && Object.values(SUBSTITUTE_HOSTS).includes(host);
     const found = user.accounts.find((account) => account.host === host);
-    return { user: user.name, host, rights: [], optionalRights: [], roles: [], ...found, isClosed };
+    return {
+      user: user.name,
+      host,
+      rights: [],
+      optionalRights: [],
+      roles: [],
+      ...found,
+      isClosed,
+      isShadowed,
+    };
   });
   if (!spec) return withdrawPasswords(user);
   if (user.passwords.length === 0) user.passwords = [++user.passwordCount];

@@ -9,6 +9,7 @@ import type { MySQLUser, MySQLUserSpec } from "../../../../api/kinds/mysqluser";
 import { initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
 import { LoopbackAccountsController } from "../../../kit/process/accountsController";
 import { LOOPBACK_PORTS, type LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
+import { TESTED_SERIES_FEATURES } from "../../../kit/process/mysqlPackage";
 import { waitUntil } from "../../../kit/waits";
 
 const DEADLINE_MS = 120_000;
@@ -197,15 +198,20 @@ const readAccount = (user: string, address: string): Promise<unknown> =>
     () => "refused",
   );
 
+/** The account that clients get next to a locked one in CIDR notation. */
+const BESIDE_CIDR = TESTED_SERIES_FEATURES.prefersWiderCidr ? undefined : "127.0.1.0/24";
+const UNMATCHABLE = "127.0.0.5/8";
+
 test.each([
-  ["127.0.0.0/8", "127.0.1.%", "127.0.1.0/24"],
-  ["127.0.0.0/8", "127.0.1.0/255.255.255.0", "127.0.1.0/24"],
-  ["127.0.0.0/8", "127.0.1.0/24", "127.0.1.0/24"],
+  ["127.0.0.0/8", "127.0.1.%", BESIDE_CIDR],
+  ["127.0.0.0/8", "127.0.1.0/255.255.255.0", BESIDE_CIDR],
+  ["127.0.0.0/8", "127.0.1.0/24", BESIDE_CIDR],
+  ["127.0.0.0/8", "127.0.1.1", "127.0.1.1"],
   ["127.0.0.0/255.0.0.0", "127.0.1.%", "127.0.1.0/24"],
   ["127.0.0.0/255.0.0.0", "127.0.1.0/255.255.255.0", "127.0.1.0/255.255.255.0"],
   ["127.%", "127.0.1.%", "127.0.1.%"],
   ["127.0.0.0/8", "127.0.1._", undefined],
-  ["127.0.2.%", "127.0.0.5/8", undefined],
+  ["127.0.2.%", UNMATCHABLE, undefined],
 ])("a definer's removed host %s admits nobody once it is narrowed to %s", async (wide, narrow, chosen) => {
   const user = `narrow${passwords.size}`;
   await apply(user, { grants: OWNER, hosts: [wide] });
@@ -215,13 +221,14 @@ test.each([
   await until("the edit", () => statusOf(user)?.observedGeneration === 2);
   expect(await readAccount(user, "127.0.2.1")).toBe("refused");
   expect(await readAccount(user, "127.0.1.1")).toBe(chosen ? `${user}@${chosen}` : "refused");
-  expect(statusOf(user)?.phase).toBe(narrow.includes("_") ? "Failed" : "Ready");
+  expect(statusOf(user)?.phase).toBe(chosen || narrow === UNMATCHABLE ? "Ready" : "Failed");
   expect(await attemptAs("bystander", `SELECT * FROM ${user}`)).toBe("ok");
   await until("the session to end", async () => (await attempt(outsider)) === "closed");
 
   await primary.sql(`DROP VIEW orders.${user}`);
   await apply(user, { grants: READ_WRITE, hosts: [narrow] });
   expect(statusOf(user)?.hosts).toEqual([narrow]);
+  expect(await readAccount(user, "127.0.1.1")).toBe(narrow === UNMATCHABLE ? "refused" : `${user}@${narrow}`);
 });
 
 test("a renamed resource takes over a closed account", async () => {
