@@ -5,6 +5,7 @@ import { computeBackoffMs } from "../../../utils/backoff";
 import type { MysqlSession } from "../../mysqld/connections/session";
 import type { PlanFailure } from "./applyPlan";
 import { findLockHolder, type LockHolder } from "./lockHolder";
+import type { KeyedPlan } from "./resourcePlan";
 
 const QUERY_TIMEOUT_MS = 10_000;
 /** Each attempt holds up the clients of a database for a second, so attempts behind changing locks become rare. */
@@ -40,9 +41,11 @@ export class PlanFailures {
       if (!pending.has(key) || pending.get(key) !== digest) this.byKey.delete(key);
   }
 
-  isWaitingForLock(key: string): boolean {
-    const found = this.byKey.get(key);
-    return found?.failure.blocked !== undefined && !found.isDue;
+  /** A withdrawal waits only for a lock that it needs itself, and not for one that holds up a grant. */
+  isWaitingForLock({ key, changes }: Pick<KeyedPlan, "key" | "changes">): boolean {
+    const { failure, isDue } = this.byKey.get(key) ?? {};
+    if (!failure?.blocked || isDue) return false;
+    return failure.blocked.isWithdrawal || !changes.some(({ withdraws }) => withdraws);
   }
 
   /** Returns true if a lock has been released or an awaited table now exists. @throws the server's error */

@@ -187,7 +187,8 @@ export class DeclaredAccountsReconciler {
         if (changedDigests.get(key) === digest) comparison.settled.add(key);
         else this.attemptedDatabases.delete(key);
       const pending = changed.filter(
-        ({ key }) => !comparison.settled.has(key) && !busy.has(key) && !this.failures.isWaitingForLock(key),
+        (plan) =>
+          !comparison.settled.has(plan.key) && !busy.has(plan.key) && !this.failures.isWaitingForLock(plan),
       );
       const isLastPass = pending.length === 0 || pass > MAX_PASSES;
       const findings = isLastPass ? await this.finishPasses(drift, pass, isWanted) : undefined;
@@ -313,7 +314,7 @@ export class DeclaredAccountsReconciler {
       try {
         if (this.declaration !== declaration) return;
         await this.applyOne("declaredDatabases", plan, digest);
-        if (!this.failures.isWaitingForLock(plan.key)) this.attemptedDatabases.set(plan.key, digest);
+        if (!this.failures.isWaitingForLock(plan)) this.attemptedDatabases.set(plan.key, digest);
       } finally {
         this.changingDatabases.delete(plan.key);
       }

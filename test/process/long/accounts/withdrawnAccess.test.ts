@@ -305,6 +305,26 @@ test.each<[string, Omit<MySQLUserSpec, "cluster">]>([
   await until("the status", () => statusOf(user)?.phase !== "Ready");
 });
 
+test("a grant on a locked table delays neither a revocation nor the correction of a manual grant", async () => {
+  await apply("queued", { grants: READ_WRITE });
+  const [reader, changer] = [await logIn("bystander"), await primary.connectAsAgent()];
+  connections.push(changer);
+  await reader.query("BEGIN");
+  await reader.query("SELECT * FROM audit");
+  const rename = changer.query("RENAME TABLE orders.audit TO orders.swap, orders.swap TO orders.audit");
+  const waits = "SELECT 1 FROM performance_schema.metadata_locks WHERE lock_status = 'PENDING'";
+  await until("the rename to wait", async () => (await primary.sql(waits)).length > 0);
+  controller.applyUser("queued", { grants: [{ scope: "orders.audit", privileges: ["SELECT"] }] });
+  await until("the blocked grant", () => statusOf("queued")?.phase === "Pending");
+  expect(await attemptAs("queued")).toBe("refused");
+  await primary.sql("GRANT SELECT ON orders.* TO queued");
+  await apply("trigger", {});
+  await until("the correction", async () => (await attemptAs("queued")) === "refused");
+  await reader.query("COMMIT");
+  await rename;
+  await controller.waitUntilReady("MySQLUser", "queued");
+});
+
 test("a mistyped collation does not keep a database writable", async () => {
   const readPhase = () => controller.find("MySQLDatabase", "orders")?.status?.phase;
   controller.applyDatabase("orders", { readOnly: true, collation: "utf8mb4_typo" });
