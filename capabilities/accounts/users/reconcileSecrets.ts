@@ -170,7 +170,7 @@ async function reconcileLogin(context: UserSecretsContext, target: LoginTarget):
     );
   const password = typeof supplied === "string" ? supplied : undefined;
   const problem = typeof supplied === "object" ? supplied : findPasswordProblem(context, target, password);
-  if (problem && !compromise) return problem;
+  if (problem && !compromise) return keepStoredLogin(context, target, problem);
   if (problem) return withCertificate(context, user, () => keepPublishedLogin(context, target, problem));
   if (!context.replicatedLogin && hasOutdatedPassword(target, password))
     return withCertificate(context, user, () => keepSourcePassword(context, target, password));
@@ -276,6 +276,22 @@ async function replaceCompromisedLogin(
   if (hashes.length > 0)
     await recordKubeEvents({ kube }, user, [{ reason: "PasswordsRotated", message }], now);
   return login;
+}
+
+/** An unusable password must not prolong the overlap of the previous one, or keep a replaced certificate valid. */
+async function keepStoredLogin(
+  context: UserSecretsContext,
+  { user, name, record, replicaPassword }: LoginTarget,
+  problem: SecretProblem,
+): Promise<UserSecretsResult> {
+  const mayWithdraw = record?.until !== undefined || user.spec.clientCertificate === true;
+  // At a replica cluster, and after its promotion, the Secret may be older than the account's password.
+  const mayBeOutdated =
+    (context.replicatedLogin ?? replicaPassword ?? user.status?.replicatedFrom) !== undefined;
+  if (!record || !mayWithdraw || mayBeOutdated) return problem;
+  const kept = endExpiredOverlap(withoutNextPassword(record), context.now);
+  const login = { secret: name, record: kept, passwords: {}, plainPasswords: [], problem };
+  return withCertificate(context, user, () => Promise.resolve(login));
 }
 
 /** Keeps the password that works. If there is none, the Secret gets an empty one and MySQL an unknown one. */

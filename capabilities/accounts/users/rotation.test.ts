@@ -151,6 +151,26 @@ describe("the cluster's password policy", () => {
     );
   });
 
+  test("ends the previous password's overlap although the next edit is too short", async () => {
+    const edit = async (password: string): Promise<void> => {
+      harness.kube.update(harness.kube.find<Secret>("Secret retail/api-mysql")!, {
+        data: { password: btoa(password) },
+      });
+      await harness.reconcile(4);
+    };
+    cluster({ policy: { minLength: 12 } });
+    harness.applyUser("api");
+    await harness.reconcile();
+    await edit("a long enough password");
+    await edit("short");
+    harness.now = new Date(harness.now.getTime() + 25 * 3_600_000);
+    await harness.reconcile();
+    expect(
+      harness.getSentHashes().map((hash) => matchesPasswordHash(hash, "a long enough password")),
+    ).toEqual([true]);
+    expect(harness.describeStatus("MySQLUser retail/api")).toContain("too short");
+  });
+
   test("is sent to the primary even when no account is declared", async () => {
     const access = { leader: SAMPLE_PRIMARY_AGENT, caBundle: "CA", host: "shop", port: 3306 };
     harness.controller.clusterRegistry.update("retail/shop", { ...access, policy: { failedLogins: 3 } });
