@@ -37,6 +37,16 @@ const ROTATION_DAYS = 90;
 /** Another name in the Secret leaves the account `app` as it is, which the harness needs for itself. */
 const USERNAMES = { app: "storefront", root: TEST_MYSQL_ACCOUNTS.root.username };
 
+/** A group takes one step for each cluster event, so it takes all of these, in an order of its own. */
+const STEPS: readonly BuiltInStep[] = [
+  ...BUILT_IN_SECRETS.flatMap((secret) =>
+    (["edit", "compromise"] as const).map((kind) => ({ kind, secret })),
+  ),
+  { kind: "rotate" },
+  { kind: "rotate" },
+  { kind: "endOverlap" },
+];
+
 interface BuiltInAccount {
   readonly secret: BuiltInSecret;
   expected: BuiltInPasswords;
@@ -51,6 +61,7 @@ const encode = (text: string): string => Buffer.from(text).toString("base64");
 export class BuiltInHistory {
   private readonly lines: string[] = [];
   private readonly dice: Dice;
+  private readonly remainingSteps: BuiltInStep[] = [];
   private readonly kube = new FakeKube(() => this.now().getTime());
   private readonly tracker = new RecreatedSecretTracker();
   private readonly accounts: readonly BuiltInAccount[];
@@ -85,14 +96,8 @@ export class BuiltInHistory {
   async takeStep(): Promise<void> {
     await this.mountSecrets();
     await this.checkAfter("the Secrets are mounted");
-    const secret = this.dice.pick(BUILT_IN_SECRETS);
-    const hasOverlap = this.accounts.some(({ expected }) => expected.oldestValid < expected.latest);
-    const step = this.dice.pickWeighted<BuiltInStep>([
-      [3, { kind: "edit", secret }],
-      [2, { kind: "compromise", secret }],
-      [1, { kind: "rotate" }],
-      [hasOverlap ? 2 : 0, { kind: "endOverlap" }],
-    ]);
+    if (this.remainingSteps.length === 0) this.remainingSteps.push(...this.dice.shuffle(STEPS));
+    const step = this.remainingSteps.pop()!;
     // Rotation starts to count a password's age when it is turned on.
     if (step.kind === "rotate") await this.reconcile({ isRotated: true });
     await this.perform(step);
