@@ -3776,8 +3776,7 @@ spec:
                   type: string
                   maxLength: 32
                   description: >-
-                    MySQL account with which replica clusters and clones read this cluster. While it is absent, they
-                    use the members' replication account.
+                    MySQL account with which replica clusters and clones read this cluster.
                 access:
                   type: object
                   description: Access to clusters in other namespaces.

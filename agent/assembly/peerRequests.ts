@@ -150,8 +150,6 @@ export async function fetchPrimaryWithdrawals(
   const instance = getInstanceName(leader);
   const path = `${WITHDRAWALS_PATH}?after=${after}`;
   const { status, body } = await peers.request(instance, { method: "GET", path, timeoutMs: 1_500 });
-  // The agent of 0.6.0 records no withdrawals.
-  if (status === 404) return { isPrimary: true, withdrawals: [] };
   return parseReply(WITHDRAWALS_RESPONSE_SCHEMA, instance, { status, body });
 }
 
@@ -169,8 +167,6 @@ export async function requestReadServices(
     body: JSON.stringify(request),
     timeoutMs: 1_500,
   });
-  // The agent of 0.6.0 lacks the route.
-  if (status === 404) return {};
   return parseReply(READ_SERVICES_RESPONSE_SCHEMA, instance, { status, body });
 }
 

@@ -120,8 +120,6 @@ export function buildMemberStatus(input: MemberStatusInput): MemberStatus {
     accountsDue: snapshot.needsAccountProvisioning,
     isRootTaken: snapshot.hasRootConflict,
     refusesWrites: snapshot.refusesWrites,
-    readsScrypt: true,
-    fences: true,
     bundle: input.bundle,
   };
 }

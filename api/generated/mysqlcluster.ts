@@ -2026,7 +2026,7 @@ export interface MySQLClusterStatus {
   readonly tls?: MySQLClusterStatusTls;
   /** Known replica clusters in other Kubernetes clusters, including disconnected ones. An upgrade to a new series waits for them. */
   readonly remoteReplicaClusters?: readonly MySQLClusterStatusRemoteReplicaClustersItem[];
-  /** MySQL account with which replica clusters and clones read this cluster. While it is absent, they use the members' replication account. */
+  /** MySQL account with which replica clusters and clones read this cluster. */
   readonly linkAccount?: string;
   /** Access to clusters in other namespaces. */
   readonly access?: MySQLClusterStatusAccess;

@@ -83,8 +83,6 @@ const DYNAMIC_OPTIONS_STATUS = objectSchema({
   pending: maybe(booleanSchema),
   /** MySQL's error for each option whose value it rejected. */
   refused: maybe(mapSchema(stringSchema)),
-  /** Only release 0.6.0 reads this. */
-  takesBack: trueOrAbsentSchema,
 });
 export type DynamicOptionsStatus = InferMessage<typeof DYNAMIC_OPTIONS_STATUS>;
 
@@ -425,9 +423,6 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
   replicaClusters: maybe(listSchema(REPLICA_CLUSTER_ANNOUNCEMENT_SCHEMA)),
   /** Set on an encrypted member. */
   keyring: maybe(KEYRING_STATUS),
-  /** Only release 0.6.0 reads these two. */
-  readsScrypt: trueOrAbsentSchema,
-  fences: trueOrAbsentSchema,
   /** mysqld is stopped because the member was fenced manually. */
   fenced: maybe(objectSchema({ by: stringSchema, since: stringSchema })),
   /**

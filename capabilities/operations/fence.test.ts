@@ -9,11 +9,7 @@ import { OperationTestHarness } from "../../test/kit/controller/operationHarness
 
 let harness: OperationTestHarness;
 
-/** By default, simulates agents that support fencing. */
-function serve(
-  names: readonly string[] = SAMPLE_VOTER_NAMES,
-  others: Partial<MemberStatus> = { fences: true },
-): void {
+function serve(names: readonly string[] = SAMPLE_VOTER_NAMES, others: Partial<MemberStatus> = {}): void {
   harness.simulateHealthyMembers(names);
   harness.agents.updateAllMembers(others);
 }

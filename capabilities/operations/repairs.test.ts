@@ -79,7 +79,6 @@ test("a repair overtakes a restart that waits for it, but not another repair", a
 });
 
 test("unfence overtakes a restart that waits for the fenced instance", async () => {
-  harness.agents.updateMember("shop-2", { fences: true });
   harness.createOperation("fence", { type: "fence", fence: { instances: ["shop-2"] } });
   await harness.reconcile();
   harness.agents.updateMember("shop-2", { ready: false, fenced: { by: "ada", since: "" } });

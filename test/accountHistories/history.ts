@@ -28,6 +28,7 @@ import {
 } from "./model/state";
 import {
   CLIENT_ADDRESSES,
+  NETWORK,
   type ClusterEvent,
   type Step,
   type StoredObject,
@@ -244,7 +245,7 @@ export class History {
   private async declareNamesake(user: string): Promise<void> {
     const { controller, primary, certificate } = this.shared;
     const id = { kind: "MySQLUser", namespace: `${this.state.prefix}-guest`, name: "namesake" } as const;
-    const address = "127.0.1.2";
+    const address = `${NETWORK}.1.2`;
     if ((await applyResource(controller.kube, id, { name: user, hosts: [address] })) !== undefined) return;
     await this.shared.sync();
     const { password = "" } = controller.readSecret("namesake-mysql", id.namespace) ?? {};

@@ -51,8 +51,6 @@ export function buildFencedStatus({ durable, intent, fence, ...facts }: FencedSt
     // Quorum loss recovery must not treat this member as if it had no data.
     waitsForOthers: true,
     safetyLevel: AGENT_SAFETY_LEVEL,
-    readsScrypt: true,
-    fences: true,
     fenced: { by, since },
     bundle: facts.bundle,
   };

@@ -165,7 +165,6 @@ export class DynamicOptionManager {
     const isPending = Object.keys(unanswered).length > 0;
     this.result = {
       refused,
-      ...(desiredOptions && { takesBack: true }),
       ...(isPending && { pending: true }),
     };
     if (!isPending && Object.keys(refused).length === 0) return;

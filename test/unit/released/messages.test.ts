@@ -26,7 +26,14 @@ const {
 } = createRequire(__filename)("../../released/messages/testdata/9a3ef729a.cjs");
 
 /** The previous release's schemas have these fields, but neither it nor the current code depends on them. */
-const UNREAD_FIELDS = new Set(["fences", "keepsAccounts", "readsScrypt", "services", "takesBack"]);
+const UNREAD_FIELDS = new Set([
+  "delayedRevocations",
+  "fences",
+  "keepsAccounts",
+  "readsScrypt",
+  "services",
+  "takesBack",
+]);
 
 const omitUnreadFields = (message: unknown): object =>
   JSON.parse(JSON.stringify(message), (key, value) => (UNREAD_FIELDS.has(key) ? undefined : value));

@@ -161,7 +161,6 @@ export class ReplicatingAgents extends FakeAgents {
       term,
       errant,
       ready: false,
-      fences: true,
       disk: { totalBytes, freeBytes: member.isFull ? 0 : totalBytes / 2 },
       corruption: member.isCorrupt ? { since: "2026-11-21T12:00:00Z", tables: ["app.orders"] } : undefined,
     });

@@ -252,7 +252,6 @@ export class SimulatedAgents extends FakeAgents {
       lagMs: 0,
       lastEnd: disk.lastExit,
       lastFailover: disk.lastElectionWon,
-      fences: true,
       fenced: findFence(agent),
       ...(agent.isOutOfMemory && { cause: "mysqld was killed by SIGKILL", causeReason: "OutOfMemory" }),
       ...(voters.length > 0 && {

@@ -67,7 +67,7 @@ test("resets removed options that a previous agent process set online", async ()
   await cluster.putIntent({ onlineConfig: {} });
   await waitForOptions();
   expect(await values()).toEqual(defaults);
-  expect((await instance.status()).options).toEqual({ refused: {}, takesBack: true });
+  expect((await instance.status()).options).toEqual({ refused: {} });
 });
 
 test("resets removed options that mysqld started with, without a restart", async () => {
