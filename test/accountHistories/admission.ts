@@ -1,6 +1,7 @@
 /** Stores a resource as the API server would: after the CRD's defaults and rules, and the real webhooks. */
 import type { AccountResource } from "../../capabilities/accounts/users/resources";
 import { decideAdmission } from "../../webhooks/decision";
+import { validateUser } from "../../webhooks/mysqluser/admission";
 import { ADMISSION_RULES_BY_KIND } from "../kit/controller/admissions";
 import type { FakeKube } from "../kit/controller/apiServer";
 import { applySchemaDefaults, SPEC_SCHEMAS, validateSchema } from "../models/cluster/schema";
@@ -15,6 +16,15 @@ export interface ResourceName {
 
 export const findResource = (kube: FakeKube, { kind, namespace, name }: ResourceName) =>
   kube.find<AccountResource>(`${kind} ${namespace}/${name}`);
+
+/** Admission refuses restricted hosts behind a proxy. The histories check that even such an account gains nothing. */
+const omitProxy = <T extends { readonly spec?: object }>(cluster: T): T => ({
+  ...cluster,
+  spec: { ...cluster.spec, proxy: undefined },
+});
+
+export const validateUserWithoutProxy: typeof validateUser = (user, cluster, others) =>
+  validateUser(user, cluster && omitProxy(cluster), others);
 
 /** Returns the reason if the request is denied. */
 export async function applyResource(
@@ -44,7 +54,7 @@ export async function applyResource(
     : { ...request, metadata: { name, namespace, ...buildDefaults(request, { user: "test" }) } };
   const reader = createFakeReader(
     ...kube.all<AccountResource>(kind),
-    ...kube.all<AccountResource>("MySQLCluster"),
+    ...kube.all<AccountResource>("MySQLCluster").map(omitProxy),
   );
   const decision = decideAdmission(await review(next, previous, reader));
   if (!decision.allowed) return decision.message;

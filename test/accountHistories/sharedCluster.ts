@@ -24,7 +24,7 @@ import { RELAXED_FAILOVER_TIMING } from "../kit/process/options";
 import { requestSwitchover } from "../kit/process/switchover";
 import { PROXYSQL_BINARY_PATH } from "../kit/proxy/proxysql";
 import { waitFor, waitUntil } from "../kit/waits";
-import { applyOrThrow, findResource } from "./admission";
+import { applyOrThrow, findResource, validateUserWithoutProxy } from "./admission";
 import type { ClientCertificate } from "./client";
 import { createGroupNetwork } from "./groupNetwork";
 import { CLUSTER_NAMESPACE, type ClusterEvent, type NamespaceAccess } from "./model/steps";
@@ -65,7 +65,7 @@ export class SharedCluster {
     readonly cluster: LoopbackCluster,
     readonly usesGroupReplication: boolean,
   ) {
-    this.controller = new LoopbackAccountsController(cluster);
+    this.controller = new LoopbackAccountsController(cluster, {}, validateUserWithoutProxy);
     this.routes = new ClientRoutes(cluster, this.controller);
     this.updateClusterSpec();
   }

@@ -52,6 +52,7 @@ export class LoopbackAccountsController {
   constructor(
     private readonly cluster: LoopbackCluster,
     spec: MySQLClusterSpec = {},
+    userValidator = validateUser,
   ) {
     this.changeCluster(spec);
     const { certificate, key } = cluster.authority;
@@ -64,7 +65,7 @@ export class LoopbackAccountsController {
       agents: createLoopbackAgentClient(cluster),
       settings: SAMPLE_CONTROLLER_SETTINGS,
       log: createRecordingLog(this.logLines),
-      validators: { user: validateUser, database: validateDatabase },
+      validators: { user: userValidator, database: validateDatabase },
       now: () => this.now(),
       readCluster: (namespace, name) =>
         this.kube.get<MySQLCluster & AccountResource>({
