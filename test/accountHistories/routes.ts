@@ -38,9 +38,11 @@ export class ClientRoutes {
   }
 
   /** The cluster needs a primary. */
-  async start(): Promise<void> {
+  async start({ withProxies }: { readonly withProxies: boolean }): Promise<void> {
     const { cluster, processes } = this;
     const gateway = this.cleanUps.adopt(await startBinlogGateway(cluster), (one) => one.close());
+    this.all.push({ name: "gateway", host: gateway.host, port: GATEWAY_PORT });
+    if (!withProxies) return;
     const network = `127.0.${cluster.options.subnet}`;
     // The pod of a MySQL Router also runs HAProxy.
     const pod = await startProxyPod(processes, cluster, {
@@ -49,7 +51,6 @@ export class ClientRoutes {
     });
     await waitForProxyReady(pod);
     this.all.push(
-      { name: "gateway", host: gateway.host, port: GATEWAY_PORT },
       { name: "haproxy", host: pod.host, port: PROXY_PORTS.write },
       { name: "router", host: pod.host, port: PROXY_PORTS.split, firstStatement: USE_PRIMARY },
     );

@@ -78,6 +78,7 @@ export async function runGroup(seeds: readonly number[], options: GroupOptions):
   });
   try {
     await shared.waitUntilReady();
+    await shared.routes.start({ withProxies: !options.without.includes("proxies") });
     const server = {
       levels: await readPrivilegeLevels(shared.primary),
       foldsCase,

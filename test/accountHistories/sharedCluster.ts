@@ -107,7 +107,6 @@ export class SharedCluster {
     await this.primary.sql("CREATE TABLE app.lagging (id INT AUTO_INCREMENT PRIMARY KEY)");
     const { certificate, key } = await cluster.authority.issue(["client"], []);
     this.certificate = { cert: certificate, key };
-    await this.routes.start();
   }
 
   /** The members that run mysqld. */
