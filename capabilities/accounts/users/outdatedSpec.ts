@@ -31,9 +31,12 @@ export function findOutdatedGeneration(
   return isOutdated ? getGeneration(object) : undefined;
 }
 
-/** Returns the resource with the spec that is applied. It has no privileges either, because it may be a role. */
+/**
+ * Returns the resource with the spec that is applied. It has no privileges either, because it may be a role. A user
+ * that still names its source could not be compared with it (`mayCompareWithSource`).
+ */
 export const withholdOutdatedAccess = (object: AccountResource): AccountResource =>
-  isUserResource(object) && hasOutdatedSpec(object)
+  isUserResource(object) && (hasOutdatedSpec(object) || object.status?.replicatedFrom !== undefined)
     ? { ...object, spec: { ...object.spec, grants: [], roles: [], locked: true } }
     : object;
 
@@ -48,7 +51,7 @@ export function reportOutdatedSpec(
     !shouldExistInMysql(object)
   )
     return applied;
-  const message = `Account ${getAccountName(object)} is locked and has no privileges, because this spec allows more than the account had at the source cluster before the promotion. Correct the spec, or delete this MySQLUser. Any change to the spec applies it.`;
+  const message = `Account ${getAccountName(object)} is locked and has no privileges, because this spec may allow more than the account had at the source cluster before the promotion. Correct the spec, or delete this MySQLUser. Any change to the spec applies it.`;
   return {
     ...applied,
     ...buildPendingOutcome(object, "SpecOutdated", message),

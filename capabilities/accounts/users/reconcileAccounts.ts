@@ -30,7 +30,12 @@ import {
   type UserResource,
 } from "./resources";
 import { clearResolvedDeletions, recordLocks, releaseResource, releaseWithoutMysql } from "./deletion";
-import { chooseSecretsAccess, restrictResource, type UserRejection } from "./restrictions";
+import {
+  chooseSecretsAccess,
+  mayCompareWithSource,
+  restrictResource,
+  type UserRejection,
+} from "./restrictions";
 import type { UserWithSecrets } from "./proxyAccounts";
 import type { UserSecretsResult } from "./secrets";
 import { ACCOUNT_FAILURE_REQUEUE_MS, AccountBatchRunner } from "./batchRunner";
@@ -95,6 +100,9 @@ const WAITING_POLL_MS = 3_000;
 /** No watch reports that an account has been replicated. */
 const REPLICATION_POLL_MS = 5_000;
 
+/** Stands for the source cluster's name in a namespace that must not learn it. */
+const UNNAMED_SOURCE = "the source cluster";
+
 /** `toSync` holds the restricted resources (restrictions.ts). */
 interface ApplyRequest extends AccountSyncRequest {
   readonly rejections: ReadonlyMap<string, UserRejection>;
@@ -119,13 +127,22 @@ export async function reconcileClusterAccounts(
   const toSync = await runner.runEach(found, async (one) =>
     restrict(isAccepted(one) ? await ensureFinalizer(dependencies, one) : one),
   );
-  const replicated = await observeReplicatedAccounts(dependencies, snapshot, toSync.filter(isAccepted));
+  const comparable = toSync.filter((one) => {
+    const rejection = rejections.get(getAccountResourceKey(one));
+    return !rejection || (cluster !== undefined && mayCompareWithSource(rejection, cluster));
+  });
+  const replicated = await observeReplicatedAccounts(dependencies, snapshot, comparable);
   const secretsResults = await prepareAll(dependencies, runner, { ...request, toSync }, replicated);
   const accounts = toSync
     .filter(isUserResource)
     .map((user) => ({ user, login: secretsResults.get(getAccountResourceKey(user)) }));
   if (access) await dependencies.distributeLogins(access, accounts);
-  const polling = await reportReplicated(dependencies, runner, { toSync, secretsResults, now }, replicated);
+  const polling = await reportReplicated(
+    dependencies,
+    runner,
+    { toSync, secretsResults, rejections, now },
+    replicated,
+  );
   if (access?.source !== undefined) return runner.finish() ?? polling;
   const local = toSync.filter((one) => !replicated.has(getAccountResourceKey(one)));
   const result = await applyResources(dependencies, runner, snapshot, {
@@ -158,12 +175,15 @@ async function settleWithoutAgent(
   );
   await runner.runEach([...deferred], (object) => releaseResource(dependencies, object));
   const outcomes = new Map(blocked);
-  if (access?.source !== undefined)
-    for (const { user, outcome } of rejections.values()) {
-      // Without this mark, a promotion would apply the user's Secret without comparing it with the source's password.
-      const replication = { ...user.status, replicatedFrom: access.source };
-      const isListed = cluster && allowsNamespace(cluster, user.metadata.namespace ?? "");
-      outcomes.set(user, isListed ? { ...outcome, replication } : outcome);
+  if (cluster && access?.source !== undefined)
+    for (const rejection of rejections.values()) {
+      if (mayCompareWithSource(rejection, cluster)) continue;
+      const { user, outcome } = rejection;
+      // After a promotion, this mark withholds the user's spec and Secret until they can be compared.
+      const replicatedFrom = allowsNamespace(cluster, user.metadata.namespace ?? "")
+        ? access.source
+        : (user.status?.replicatedFrom ?? UNNAMED_SOURCE);
+      outcomes.set(user, { ...outcome, replication: { ...user.status, replicatedFrom } });
     }
   await runner.runEach([...outcomes.keys()], async (object) => {
     const outcome = outcomes.get(object);
@@ -186,8 +206,9 @@ async function reportReplicated(
   {
     toSync,
     secretsResults,
+    rejections,
     now,
-  }: Pick<AccountSyncRequest, "toSync" | "secretsResults"> & { readonly now: Date },
+  }: Pick<ApplyRequest, "toSync" | "secretsResults" | "rejections"> & { readonly now: Date },
   replicated: ReadonlyMap<string, ReplicatedResource>,
 ): Promise<ReconcileResult | undefined> {
   if (replicated.size === 0) return undefined;
@@ -205,7 +226,9 @@ async function reportReplicated(
       requeueAfterMs = Math.min(requeueAfterMs, REPLICATION_POLL_MS);
     // A failover within the replica cluster does not affect its accounts.
     if (observed.waitsFor !== undefined && !observed.isPromoted && isUpToDate(object)) return;
-    await updateStatus(dependencies, object, { outcome, now, login });
+    const rejected = rejections.get(getAccountResourceKey(object))?.outcome;
+    const message = [rejected?.message, outcome.message].filter(Boolean).join(" ");
+    await updateStatus(dependencies, object, { outcome: { ...outcome, ...rejected, message }, now, login });
   });
   return requeueAfterMs < Infinity ? { requeueAfterMs } : undefined;
 }
@@ -275,8 +298,11 @@ async function removeFirst(
 const getSecretsAccess = (
   user: UserResource,
   { cluster, rejections }: Pick<ApplyRequest, "cluster" | "rejections">,
+  replicated?: ReplicatedLogin,
 ): SecretsAccess =>
-  cluster ? chooseSecretsAccess(user, cluster, rejections.get(getAccountResourceKey(user))) : "none";
+  cluster
+    ? chooseSecretsAccess(user, cluster, rejections.get(getAccountResourceKey(user)), replicated)
+    : "none";
 
 async function prepareAll(
   dependencies: AccountReconcileDependencies,
@@ -295,7 +321,10 @@ async function prepareAll(
     const observed = replicated.get(key);
     // A promotion would create such an account again with its withdrawn password.
     if (observed && wasDroppedAtSource(user, observed)) dependencies.withdraw(user);
-    const options = { secretsAccess: getSecretsAccess(user, request), replicatedLogin: observed?.login };
+    const options = {
+      secretsAccess: getSecretsAccess(user, request, observed?.login),
+      replicatedLogin: observed?.login,
+    };
     prepared.set(key, await dependencies.prepareSecrets(user, access, options));
   });
   return prepared;

@@ -70,6 +70,20 @@ test("applies the password change, lock and drop of a rejected MySQLUser", async
   expect(sent()?.present).toBe(false);
 });
 
+test("an account with hosts behind a proxy keeps working, names the remedy, and follows withdrawals", async () => {
+  const hosts = ["10.1.%"];
+  harness.changeCluster({ allowedNamespaces: ["sales"], proxy: { type: "haproxy" } });
+  const hashes = await createAccount({ hosts, grants: [READ] });
+  await harness.reconcile();
+  expect(sent()).toMatchObject({ hosts, hashes, grants: PERMITTED, locked: false });
+  expect(harness.describeStatus(USER)).toMatch(
+    /^Failed: spec.hosts: .* Remove hosts .* or remove the proxy\./,
+  );
+  applyTenantUser({ hosts, grants: [] });
+  await harness.reconcile();
+  expect(sent()).toMatchObject({ hashes, grants: [] });
+});
+
 test("creates neither an account nor a Secret for a new MySQLUser that is rejected", async () => {
   enforceRules();
   harness.agents.reportsByOwner.clear();

@@ -9,6 +9,7 @@ import { listPermittedGrants } from "../../../api/mysql/grantRules";
 import { MySQLUserDefaults } from "../../../api/generated/mysqluser";
 import { trustsNamespace } from "./counterparts";
 import type { AccountReconcileOutcome } from "./outcome";
+import type { ReplicatedLogin } from "./replicatedLogin";
 import {
   isLockedOnDeletion,
   isUserResource,
@@ -60,17 +61,27 @@ function listUncontestedHosts(user: UserResource, namesakes: readonly UserResour
   return own.length > 0 ? own : listHosts(user);
 }
 
+const isDuplicate = ({ user, namesakes }: UserRejection): boolean =>
+  namesakes.length > 0 && !user.status?.hosts?.length;
+
+/** An unlisted namespace must learn nothing about a replicated account, and a duplicate must not inherit it. */
+export const mayCompareWithSource = (rejection: UserRejection, cluster: MySQLCluster): boolean =>
+  allowsNamespace(cluster, rejection.user.metadata.namespace ?? "") && !isDuplicate(rejection);
+
+/** `replicated` is set if the user is being compared with the source cluster. */
 export function chooseSecretsAccess(
   user: UserResource,
   cluster: MySQLCluster,
   rejection: UserRejection | undefined,
+  replicated?: ReplicatedLogin,
 ): SecretsAccess {
   const { metadata, status } = user;
-  const isDuplicate = rejection !== undefined && rejection.namesakes.length > 0 && !status?.hosts?.length;
   // After a promotion, the Secret may be older than the account's password.
-  if (isDuplicate || (rejection && status?.replicatedFrom !== undefined)) return "none";
+  if ((rejection && isDuplicate(rejection)) || (!replicated && status?.replicatedFrom !== undefined))
+    return "none";
   if (isLockedOnDeletion(user) || !allowsNamespace(cluster, metadata.namespace ?? "")) return "readOnly";
-  return rejection && !rejection.lacksOnlyTrust ? "existing" : "full";
+  // The Secret of a replicated account remembers whether its password is outdated.
+  return rejection && !rejection.lacksOnlyTrust && !replicated?.hashes ? "existing" : "full";
 }
 
 /** Adds the state of the account to admission's message. `applied` is the outcome of the restricted spec. */

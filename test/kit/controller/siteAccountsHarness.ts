@@ -22,6 +22,7 @@ export class SiteAccountsHarness {
   readonly kube = new FakeKube(() => this.now.getTime());
   writableSite: AccountSite = "east";
   now = new Date("2026-11-21T12:00:00Z");
+  readonly validators: AccountControllerDependencies["validators"] = { user: () => [], database: () => [] };
   private controller!: AccountController;
 
   /** With `isRemote`, each site knows the other only through a link Secret. */
@@ -48,7 +49,7 @@ export class SiteAccountsHarness {
         inspectAccounts: (...call) => route(call[0]).inspectAccounts(...call),
       },
       settings: SAMPLE_CONTROLLER_SETTINGS,
-      validators: { user: () => [], database: () => [] },
+      validators: this.validators,
       now: () => this.now,
       readCluster: async (namespace) => this.kube.find<MySQLCluster>(`MySQLCluster ${namespace}/shop`),
     });

@@ -4,6 +4,7 @@ import { isOwnedBy } from "../../../agent/accounts/users/ownership";
 import { hashMysqlPassword, matchesPasswordHash } from "../../../api/mysql/passwordHash";
 import type { DesiredUser } from "../../../api/wire/users";
 import { toObjectRef } from "../../../lib/kube/objects";
+import { validateUser } from "../../../webhooks/mysqluser/admission";
 import { buildRemoteClusterRef } from "../../kit/controller/remoteSites";
 import {
   ACCOUNT_SITES,
@@ -19,13 +20,14 @@ const mysql = new Map<string, DesiredUser>();
 const simulateAgent = (site: AccountSite): SiteAgents => ({
   accounts: async () => ({ isComplete: false, users: [], databases: [] }),
   putPasswords: async () => ({ since: "", known: 0 }),
-  async putAccounts(_address, _credentials, { users, handover }) {
+  async putAccounts(_address, _credentials, { users, usersWithoutPassword = [], handover }) {
     if (site !== harness.writableSite) throw new Error("not writable");
-    const states = users.map((user) => {
+    const states = [...users, ...usersWithoutPassword].map((user) => {
       const found = mysql.get(user.name);
+      const hashes = user.hashes.length > 0 ? user.hashes : found?.hashes;
       if (found && !user.adopt && !isOwnedBy(found.owner, user, handover))
         return { owner: user.owner, state: "refused" } as const;
-      if (user.present) mysql.set(user.name, { sealedLogin: found?.sealedLogin, ...user });
+      if (user.present && hashes) mysql.set(user.name, { sealedLogin: found?.sealedLogin, ...user, hashes });
       else mysql.delete(user.name);
       return { owner: user.owner, state: user.present ? "applied" : "absent" } as const;
     });
@@ -226,6 +228,69 @@ describe("a resource of the replica cluster", () => {
       expect(harness.find("MySQLUser west/api")?.status).not.toHaveProperty("outdatedGeneration");
     },
   );
+});
+
+describe("a MySQLUser that the replica cluster does not accept", () => {
+  const grants = [{ scope: "orders.*", preset: "readOnly", grantOption: false }];
+  const spec = { grants, hosts: ["10.1.%"], password: { secretName: "own" } };
+
+  async function declareRejected(): Promise<void> {
+    createSites(false);
+    Object.assign(harness.validators, { user: validateUser });
+    harness.applyCluster("west", { proxy: { type: "haproxy" } });
+    for (const site of ACCOUNT_SITES) harness.putSecret(`${site}/own`, { password: "first" }, "api");
+    await applyAtBothSites(spec);
+    expect(harness.describeStatus("MySQLUser west/api")).toMatch(/^Refused: spec.hosts/);
+  }
+
+  test("keeps working after a promotion, and can still lose its password", async () => {
+    await declareRejected();
+    await promote("west", ["west"]);
+    expect(mysql.get("api")).toMatchObject({ owner: "west/api", locked: false, grants });
+    expect(isAccepted("first")).toBe(true);
+    harness.putSecret("west/own", { password: "second" }, "api");
+    await settle(["west"]);
+    harness.advanceHours(25);
+    await settle(["west"]);
+    expect(["first", "second"].map(isAccepted)).toEqual([false, true]);
+  });
+
+  test("restores neither the access nor the password that the source withdrew", async () => {
+    await declareRejected();
+    harness.putSecret("east/own", { password: "second" }, "api");
+    harness.apply("MySQLUser east/api", { ...spec, locked: true });
+    await settle();
+    await promote("west", ["west"]);
+    harness.advanceHours(25);
+    await settle(["west"]);
+    expect(mysql.get("api")).toMatchObject({ owner: "west/api", locked: true, grants: [] });
+    expect(["first", "second"].map(isAccepted)).toEqual([false, true]);
+  });
+
+  test("is compared once its namespace is listed, even after the promotion", async () => {
+    createSites(true);
+    harness.applyCluster("east", { allowedNamespaces: ["a"] });
+    harness.putSecret("a/own", { password: "second" }, "api");
+    harness.apply("MySQLUser a/api", { password: spec.password, clusterNamespace: "east" });
+    await settle();
+    // The other Kubernetes cluster has an older version of the same objects.
+    for (const key of ["MySQLUser a/api", "Secret a/api-mysql"])
+      await harness.kube.delete(
+        toObjectRef(harness.kube.update(harness.kube.find(key)!, { metadata: { finalizers: [] } })),
+      );
+    harness.restartController();
+    harness.putSecret("a/own", { password: "first" }, "api");
+    harness.apply("MySQLUser a/api", { ...spec, clusterNamespace: "west" });
+    await settle(["west"]);
+    expect(JSON.stringify(harness.find("MySQLUser a/api")?.status)).not.toContain("db:3306");
+    await promote("west", ["west"]);
+    expect(mysql.get("api")).toMatchObject({ locked: true, grants: [] });
+    harness.applyCluster("west", { allowedNamespaces: ["a"] });
+    await settle(["west"]);
+    expect(mysql.get("api")).toMatchObject({ locked: true, grants: [] });
+    expect(isAccepted("first")).toBe(false);
+    expect(harness.describeStatus("MySQLUser a/api")).toMatch(/^S\w+Outdated/);
+  });
 });
 
 describe("tenants", () => {
