@@ -22,6 +22,10 @@ export const CREATE_EVENT_TABLE =
 export const CREATE_DATABASE_OWNER_TABLE_SQL =
   "CREATE TABLE IF NOT EXISTS porpoise.declared_database (name VARCHAR(64) COLLATE utf8mb4_bin NOT NULL PRIMARY KEY, owner VARCHAR(320) NOT NULL) ENGINE=InnoDB";
 
+/** The table is created when the first account loses access (agent/mysqld/withdrawal/table.ts). */
+export const CREATE_WITHDRAWAL_TABLE_SQL =
+  "CREATE TABLE IF NOT EXISTS porpoise.withdrawal (user VARCHAR(32) NOT NULL, host VARCHAR(255) NOT NULL, serial BIGINT UNSIGNED NOT NULL, pending TINYINT UNSIGNED NOT NULL, PRIMARY KEY (user, host), KEY (serial)) ENGINE=InnoDB CHARACTER SET utf8mb4 COLLATE utf8mb4_bin";
+
 /**
  * Since MySQL 9.6, MD5(), SHA1() and SHA() need a component, and applications still call them. Every member
  * has it from its first start, because replication stops at a view that calls a missing function. mysqld

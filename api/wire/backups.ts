@@ -174,6 +174,8 @@ export interface DumpManifest extends Omit<BackupManifest, "format"> {
   readonly dualPasswordAccounts?: readonly string[];
   /** Absent up to 0.5.0. */
   readonly checksums?: readonly DumpedTableChecksum[];
+  /** The rows that a replica cluster needs of the agents' tables, by table name. Absent up to 0.7.0. */
+  readonly agentRows?: Readonly<Record<string, readonly (readonly string[])[]>>;
 }
 
 /** The result of workloads/dump/checksums.ts for one table. */

@@ -54,6 +54,7 @@ describe("logical backup manifest", () => {
       /lists different parts in "files" and "parts"/,
     ],
     ["a database without a name", { files: [{ holds: "database", parts: [SHOP] }] }, /no valid "files" list/],
+    ["a row that is not text", { agentRows: { withdrawal: [[1]] } }, /invalid "agentRows"/],
     ["no list of administrators", { administrators: undefined }, /no valid "administrators"/],
   ])("is rejected when it has %s", (_, change, expectedMessage) =>
     expect(() => parseDumpManifest("x", JSON.stringify({ ...MANIFEST, ...change }))).toThrow(expectedMessage),

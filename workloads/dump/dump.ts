@@ -21,6 +21,7 @@ import { NON_DURABLE_MYSQLD_OPTIONS, type JobMysqld, type SqlResultRow } from ".
 import { createByteRateLimiter, type ByteRateLimiter } from "../job/rateLimiter";
 import type { BackupObjectStore } from "../store/store";
 import { dumpAccounts } from "./accounts";
+import { readAgentRows } from "./agentRows";
 import { readSourceChecksums } from "./checksums";
 import { selectDatabases, DATABASE_SIZES_QUERY, filterUserDatabases, ignoresNameCase } from "./databases";
 import { reviewRestoredEvents } from "../dataDirectory/restoredEvents";
@@ -64,7 +65,7 @@ async function copyAndDump(work: BackupAttempt<DumpJobConfig>): Promise<DumpMani
     await rm(datadir, { recursive: true, force: true });
     return contents;
   };
-  const { gtids, files, administrators, owners, lostDefiners, dualPasswordAccounts, checksums } =
+  const { gtids, files, administrators, owners, lostDefiners, dualPasswordAccounts, checksums, agentRows } =
     await dumpAndVerifySchema(dump, {
       mysqld,
       options: dataOptions,
@@ -91,6 +92,7 @@ async function copyAndDump(work: BackupAttempt<DumpJobConfig>): Promise<DumpMani
     lostDefiners,
     dualPasswordAccounts,
     checksums,
+    agentRows,
     files: files.map(({ identity, sections }) => ({
       ...identity,
       parts: sections.flat().map(({ name }) => name),
@@ -149,7 +151,7 @@ const LARGE_TABLES_QUERY = `SELECT table_schema db, table_name name FROM informa
 
 interface DumpContents extends Pick<
   DumpManifest,
-  "administrators" | "owners" | "lostDefiners" | "dualPasswordAccounts" | "checksums"
+  "administrators" | "owners" | "lostDefiners" | "dualPasswordAccounts" | "checksums" | "agentRows"
 > {
   readonly files: readonly StoredDumpFile[];
   /** The same files without rows, for verification. */
@@ -186,13 +188,20 @@ async function storeFiles(server: JobMysqld, work: DumpUpload): Promise<DumpCont
   for (const pendingFile of planFiles(source, names, largeTables)) await store(pendingFile);
   await work.writer.drain();
   const checksums = await pendingChecksums;
+  const agentRows = await readAgentRows((sql) => server.query(sql));
   // Accounts are dumped last, because the server accepts no new connections afterwards.
   const { accountsSql, grantsSql, ...named } = await server.inOneSession((query) =>
     dumpAccounts(query, { databases: names, mustLoadGrantTables: true }),
   );
   await store({ identity: { holds: "grants" }, read: streamText(grantsSql) });
   await store({ identity: { holds: "accounts" }, read: streamText(accountsSql) });
-  return { files: [...files.slice(-1), ...files.slice(0, -1)], schemaScripts, checksums, ...named };
+  return {
+    files: [...files.slice(-1), ...files.slice(0, -1)],
+    schemaScripts,
+    checksums,
+    agentRows,
+    ...named,
+  };
 }
 
 interface PendingFile {

@@ -24,6 +24,7 @@ import { chooseApplication, listDatabaseGrants } from "../dataDirectory/restored
 import { createZstdDecompressor } from "../../utils/zstd";
 import type { TableName } from "../../api/mysql/tableName";
 import { deriveRowSettings, UTC } from "../../lib/sqlDump/rowSettings";
+import { buildAgentRowStatements } from "./agentRows";
 import { connectToJobMysqld, findChecksumDifferences } from "./checksums";
 import { describeDifferences, NO_CHECKSUMS_WARNING, type TableDifference } from "./differences";
 import { loadTables } from "./loadTables";
@@ -88,6 +89,7 @@ export async function restoreLogicalBackup(
       application: done.application,
       dataOptions,
     };
+  const replicaStatements = config.follows === true ? buildReplicaStatements(path, manifest) : [];
   await assertVolumeEmpty(config.data);
   await assertBackupPartsStored(dependencies.store, path, manifest);
   const sourceOptions = getBackupDataOptions(manifest, config.options);
@@ -125,7 +127,7 @@ export async function restoreLogicalBackup(
       ...decideAccountLocks(config, { accounts: await listRestoredUserAccounts(server) }),
       application: chooseApplication(await listDatabaseGrants(server), config.sourceApplication),
     };
-    if (config.follows === true) for (const one of buildReplicaStatements(manifest)) await server.query(one);
+    for (const one of replicaStatements) await server.query(one);
   });
   return { gtids, ...accounts, dataOptions };
 }
@@ -151,7 +153,8 @@ function selectLoadOptions(manifest: DumpManifest, target: DataOptions | undefin
  * The source cluster's agents keep updating `porpoise.event`, which a dump does not contain, so a replica
  * needs it recreated.
  */
-const buildReplicaStatements = ({ gtids }: DumpManifest): readonly string[] => [
+const buildReplicaStatements = (path: string, { gtids, agentRows }: DumpManifest): readonly string[] => [
+  ...buildAgentRowStatements(path, agentRows),
   CREATE_EVENT_TABLE,
   "INSERT INTO porpoise.event SELECT event_schema, event_name, status = 'ENABLED', UNIX_TIMESTAMP(last_altered) FROM information_schema.events",
   `SET GLOBAL gtid_purged=${quoteString(`+${gtids}`)}`,

@@ -3,6 +3,7 @@
  * so its row is marked as pending before it, and gets a new serial after it. Members act only on the serial, and
  * a new primary completes the rows that its predecessor left pending.
  */
+import { CREATE_WITHDRAWAL_TABLE_SQL } from "../../../api/mysql/initialData";
 import { quoteString } from "../../../api/mysql/quote";
 import {
   buildSelectWithdrawalsSql,
@@ -16,9 +17,6 @@ export const NO_SUCH_TABLE = 1146;
 const QUERY_TIMEOUT_MS = 10_000;
 /** A member that is cut off for longer has been restarted or rebuilt by then. */
 const RETENTION_MS = 90 * 86_400_000;
-
-const CREATE_TABLE_SQL =
-  "CREATE TABLE IF NOT EXISTS porpoise.withdrawal (user VARCHAR(32) NOT NULL, host VARCHAR(255) NOT NULL, serial BIGINT UNSIGNED NOT NULL, pending TINYINT UNSIGNED NOT NULL, PRIMARY KEY (user, host), KEY (serial)) ENGINE=InnoDB CHARACTER SET utf8mb4 COLLATE utf8mb4_bin";
 
 export interface WithdrawnAccount {
   readonly user: string;
@@ -47,7 +45,7 @@ export async function beginWithdrawals(
   const sql = `INSERT INTO porpoise.withdrawal VALUES ${[...new Set(rows)].join(", ")} ON DUPLICATE KEY UPDATE pending = 1`;
   await session.query(sql, QUERY_TIMEOUT_MS).catch((error: unknown) => {
     ignoreMissingTable(error);
-    return session.batch([CREATE_TABLE_SQL, sql], QUERY_TIMEOUT_MS);
+    return session.batch([CREATE_WITHDRAWAL_TABLE_SQL, sql], QUERY_TIMEOUT_MS);
   });
 }
 

@@ -39,6 +39,13 @@ export function isDumpManifest(text: string): boolean {
 
 const isNameList = (names: unknown): boolean => Array.isArray(names) && names.every(isNonEmptyString);
 
+const isRowList = (rows: unknown): boolean =>
+  Array.isArray(rows) &&
+  rows.every((row) => Array.isArray(row) && row.every((one) => typeof one === "string"));
+
+const isOptionalRowsByTable = (tables: unknown = {}): boolean =>
+  isJsonObject(tables) && Object.values(tables).every(isRowList);
+
 /**
  * @param path the backup's path, for error messages
  * @throws InvalidManifestError
@@ -65,6 +72,8 @@ export function parseDumpManifest(path: string, text: string): DumpManifest {
   for (const [field, names] of Object.entries({ dualPasswordAccounts, owners }))
     if (names !== undefined && !isNameList(names))
       throw new InvalidManifestError(`the manifest of ${path} has an invalid "${field}" list`);
+  if (!isOptionalRowsByTable(manifest.agentRows))
+    throw new InvalidManifestError(`the manifest of ${path} has invalid "agentRows"`);
   const named = files.flatMap((file) => file.parts);
   const mismatchIndex = parts.findIndex(({ name }, at) => name !== named[at]);
   if (mismatchIndex >= 0 || named.length !== parts.length)
