@@ -108,9 +108,9 @@ export class UserAccessChecker {
     const subject = `the session of ${user.name}@${session.host} ${this.describe(session)}`;
     const isWithdrawing = this.isWithdrawing();
     const account = user.accounts.find(({ host }) => host === session.host);
-    const isShared = sharesConnections(session.route?.name);
+    const isShared = sharesConnections(session.route);
     // The proxy may have logged in again, as the client itself could.
-    if (isShared && judgeLogin(user, session.login, session.route?.name).account) session.fate = "either";
+    if (isShared && judgeLogin(user, session.login, session.route).account) session.fate = "either";
     const isChecked = this.hasChanged && session.fate !== "ends";
     const outcomes = isChecked
       ? await tryStatements(session, state, session.member === this.shared.primary).catch(String)
@@ -160,11 +160,10 @@ export class UserAccessChecker {
     const { member, route } = target;
     const user = findByName(state.users, this.name);
     // A replica that is behind may lack what was added and keep a replaced password, but nothing that was withdrawn.
-    const mayBeBehind = member === this.shared.behind || route?.name === "router";
-    const isStale = mayBeBehind && this.stalePasswords !== undefined;
+    const isStale = this.mayBeStale(target);
     const isReplaced = isStale && login.password > user.withdrawnUpTo;
     const known = isReplaced ? { ...user, passwords: [login.password] } : user;
-    const { account, isRequired } = judgeLogin(known, login, route?.name);
+    const { account, isRequired } = judgeLogin(known, login, route);
     const subject = `${user.name} from ${login.address} (password ${login.password}, transport ${login.transport}) ${this.describe(target)}`;
     const credentials = { ...login, user: user.name, password: this.passwords.get(login.password) ?? "" };
     const client = await tryLogin(route ?? member, credentials, this.shared.certificate);
@@ -186,6 +185,11 @@ export class UserAccessChecker {
     if (problems.length === 0 && !isStale) await this.keep(state, { ...client, ...target, login });
     else client.connection.destroy();
     return problems;
+  }
+
+  /** MySQL Router may log a client in to any replica. */
+  private mayBeStale({ member, route }: Target): boolean {
+    return this.stalePasswords !== undefined && (member === this.shared.behind || route?.name === "router");
   }
 
   private async checkRights(

@@ -80,7 +80,7 @@ async function checkRoute(
   exempt: ReadonlySet<string>,
 ): Promise<string[]> {
   const login = buildLogin(user, CLIENT_ADDRESSES[1]);
-  const { account, isRequired } = judgeLogin(user, login, route.name);
+  const { account, isRequired } = judgeLogin(user, login, route);
   if (!account || !isRequired) return [];
   const subject = `${user.name} through the ${route.name}`;
   const client = await tryLogin(route, { ...login, user: user.name, password }, shared.certificate);

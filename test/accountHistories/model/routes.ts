@@ -5,9 +5,10 @@ import { HOSTS } from "./steps";
 
 export type RouteName = "gateway" | "haproxy" | "router" | "proxysql";
 
+type Via = { readonly name: RouteName } | undefined;
+
 /** These terminate TLS, and give a client another server connection when its own has been ended. */
-export const sharesConnections = (route: RouteName | undefined): boolean =>
-  route === "router" || route === "proxysql";
+export const sharesConnections = (via: Via): boolean => via?.name === "router" || via?.name === "proxysql";
 
 export interface LoginVerdict {
   /** The account as which the client may be logged in. Without one, it must be refused. */
@@ -17,7 +18,8 @@ export interface LoginVerdict {
 }
 
 /** Of a history's hosts, only `%` covers the address of the gateway or of a proxy. */
-export function judgeLogin(user: User, login: Login, route: RouteName | undefined): LoginVerdict {
+export function judgeLogin(user: User, login: Login, via: Via): LoginVerdict {
+  const route = via?.name;
   if (route === undefined) return { account: logIn(user, login), isRequired: true };
   const general = logIn({ ...user, accounts: user.accounts.filter(({ host }) => host === "%") }, login);
   if (route === "haproxy") return { account: general, isRequired: true };
