@@ -1,5 +1,15 @@
-import { expect, test } from "vitest";
-import { countBinlogsFillingVolume, countExcessBinlogs, findBinlogConsumer } from "./binlogLimit";
+import { mkdtemp, rm, statfs, truncate, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { CDC_CONSUMER } from "../../../api/wire/memberStatus";
+import type { MysqldServer } from "../server";
+import {
+  BinlogPurger,
+  countBinlogsFillingVolume,
+  countExcessBinlogs,
+  findBinlogConsumer,
+} from "./binlogLimit";
 import { findOldestNeededFile } from "./externalReaders";
 
 const UUID = "5e0c0000-0000-4000-8000-000000000001";
@@ -63,4 +73,56 @@ test.each([
       open.map((at) => `binlog.${at}`),
     ),
   ).toBe(`binlog.${needed}`);
+});
+
+test.each([
+  { name: "keeps its logs at first", freeShare: 0.5, member: `${UUID}:1-9`, keptFor: CDC_CONSUMER, run: [] },
+  {
+    name: "is disconnected and loses its logs before the volume is full",
+    freeShare: 0.2,
+    member: `${UUID}:1-9`,
+    keptFor: CDC_CONSUMER,
+    run: ["KILL CONNECTION 7", "PURGE BINARY LOGS TO 'binlog.2'"],
+  },
+  {
+    name: "is spared while a member needs the logs too",
+    freeShare: 0.2,
+    member: "",
+    keptFor: "shop-1",
+    run: [],
+  },
+])("a stalled CDC client $name", async ({ freeShare, member, keptFor, run }) => {
+  const datadir = await mkdtemp(join(tmpdir(), "purge-"));
+  onTestFinished(() => rm(datadir, { recursive: true }));
+  // The threshold and the sparse files are scaled to the free space of the real file system.
+  const { bavail, blocks, bsize } = await statfs(datadir);
+  const usedPercent = 100 - (100 * bavail) / blocks / freeShare;
+  const paths = [1, 2, 3, 4].map((number) => join(datadir, `binlog.${number}`));
+  for (const path of paths) await writeFile(path, "").then(() => truncate(path, bavail * bsize));
+  await writeFile(join(datadir, "binlog.index"), paths.map((path) => `${path}\n`).join(""));
+  const statements: string[] = [];
+  const query = async (sql: string) => {
+    const number = /EVENTS IN 'binlog\.(\d)'/.exec(sql)?.[1];
+    if (number === undefined) statements.push(sql);
+    return [{ Event_type: "Previous_gtids", Info: `${UUID}:1-${number}` }];
+  };
+  let polls = 0;
+  const server = {
+    limits: { secretPollMs: 1 },
+    session: () => ({ query }),
+    options: {
+      paths: { datadir },
+      log: () => undefined,
+      getLimits: () => ({ earlyPurge: { usedPercent } }),
+      readConsumerPositions: async () => ({ members: { "shop-1": member }, readers: [""] }),
+    },
+  };
+  onTestFinished(() => void (server.limits.secretPollMs = 3_600_000));
+  const purger = new BinlogPurger(
+    server as unknown as MysqldServer,
+    () => (polls += 1) === 1,
+    () => ({ isPrimary: true, readers: { ids: [7], gtids: "" } }),
+  );
+  await vi.waitFor(() => expect(polls).toBeGreaterThan(1), 5_000);
+  expect([purger.keptFor, statements]).toEqual([keptFor, run]);
 });

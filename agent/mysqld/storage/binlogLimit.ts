@@ -7,6 +7,8 @@ import { quoteString } from "../../../api/mysql/quote";
 import { containsGtidSet, parseGtidSet, subtractGtidSet, type GtidText } from "../../../api/mysql/gtid";
 import { ARCHIVE_CONSUMER, CDC_CONSUMER, READER_CONSUMER } from "../../../api/wire/memberStatus";
 import { getErrorMessage } from "../../../utils/errorMessage";
+import { sleep } from "../../runtime/sleep";
+import { killMysqlConnection } from "../connections/session";
 import type { MysqldServer } from "../server";
 import { listBinlogFiles, readPreviousGtids, type BinlogFile } from "./binlogFiles";
 import type { ConsumerPositions, ReaderReport } from "./memberPositions";
@@ -18,6 +20,10 @@ const MAX_BYTES_PER_MS = 100 * 2 ** 10;
 const MIN_CHECK_INTERVAL_MS = 500;
 /** A member that is down later counts with the position that it had at the last such poll. */
 const POSITION_POLL_INTERVAL_MS = 60_000;
+/** CDC clients lose their logs when only this share of the free space that starts the early purge is left. */
+const READER_RESERVE_SHARE = 1 / 3;
+/** A killed reader has closed its file after this time, and has rarely reconnected. */
+const READER_EXIT_MS = 100;
 
 const sumBytes = (files: readonly BinlogFile[]): number => files.reduce((sum, { bytes }) => sum + bytes, 0);
 
@@ -115,8 +121,7 @@ export class BinlogPurger {
     if (binlogLimit === undefined) return;
     const files = await listBinlogFiles(this.server.options.paths.datadir);
     const count = countExcessBinlogs(files, binlogLimit.maxBytes);
-    const { readers } = await this.readPositions({ isNeeded: count > 0 });
-    await this.purge(files, count, { archived: binlogLimit.archived, readers });
+    await this.purge(files, count, { archived: binlogLimit.archived });
   }
 
   /** Returns no positions unless they are needed, or a poll is due. */
@@ -145,18 +150,38 @@ export class BinlogPurger {
     const count = countBinlogsFillingVolume(files, { freeBytes, minFreeBytes });
     const { members, readers } = await this.readPositions({ isNeeded: count > 0 });
     const positions = { ...members, ...earlyPurge.replicaClusters };
-    this.keptFor = await this.purge(files, count, { archived: earlyPurge.archived, positions, readers });
+    const urgentCount = countBinlogsFillingVolume(files, {
+      freeBytes,
+      minFreeBytes: minFreeBytes * READER_RESERVE_SHARE,
+    });
+    const consumers = { archived: earlyPurge.archived, positions, readers };
+    this.keptFor = await this.purge(files, count, consumers, urgentCount);
     return freeBytes;
+  }
+
+  /** MySQL does not show which session reads which file, so all external readers have to reconnect. */
+  private async overrideReaders(file: string): Promise<void> {
+    const { ids = [] } = this.getOwnReaders().readers ?? {};
+    this.server.options.log(
+      "purging a binary log that a CDC client needs, because the volume is almost full",
+      {
+        file,
+      },
+    );
+    for (const id of ids) await killMysqlConnection((sql) => this.server.session("purge").query(sql), id);
+    if (ids.length > 0) await sleep(READER_EXIT_MS);
   }
 
   /**
    * Purges up to `count` files, and returns the consumer that stopped it. The statements have no timeout, because
-   * a failover would wait for one that was killed.
+   * a failover would wait for one that was killed. CDC clients do not stop the first `urgentCount`, because a client
+   * can take a new snapshot, while a full volume stops all writes.
    */
   private async purge(
     files: readonly BinlogFile[],
     count: number,
     consumers: BinlogConsumers,
+    urgentCount = 0,
   ): Promise<string | undefined> {
     if (count === 0) return undefined;
     const session = this.server.session("purge");
@@ -168,7 +193,8 @@ export class BinlogPurger {
         { before, after: await readPreviousGtids(session, next) },
         consumers,
       );
-      if (consumer !== undefined) return consumer;
+      if (consumer === CDC_CONSUMER && at < urgentCount) await this.overrideReaders(name);
+      else if (consumer !== undefined) return consumer;
       const [result] = await session.query(`PURGE BINARY LOGS TO ${quoteString(next)}`);
       // MySQL keeps a file that is being read, with a warning.
       if (Number(result?.["warningStatus"]) > 0) return READER_CONSUMER;

@@ -90,13 +90,14 @@ function reportFreeSpace(facts: ClusterStatusContext): ConditionFinding {
     : trueCondition("StorageHealthy", "All volumes have enough free space.");
 }
 
-/** `maxSize` overrides the needs of members and replica clusters, but not those of the archive or of a reader. */
+/** `maxSize` overrides the needs of all consumers except the archive and a reader of the same instance. */
 function describeKeptBinlogs({ members }: ClusterStatusContext): string[] {
   const consumers = new Set(members.all.flatMap(({ member }) => member?.binlogsKeptFor ?? []));
   const remedies: Readonly<Record<string, string>> = {
     [ARCHIVE_CONSUMER]: "The condition Recoverable shows its state.",
     [READER_CONSUMER]: "Let it catch up, or kill its Binlog Dump session.",
-    [CDC_CONSUMER]: "Let it catch up, or stop it and wait five minutes.",
+    [CDC_CONSUMER]:
+      "Let it catch up, or expand the volumes. The logs are purged regardless before a volume is full, and it then needs a new snapshot.",
   };
   const limit =
     "To purge them anyway, so that it needs a new copy of the data, set spec.logs.binary.maxSize.";

@@ -178,7 +178,7 @@ test("a replica keeps the logs of the primary's lagging CDC client, which resume
     "the primary to notice the client",
     async () => (await large.status()).externalReaders !== undefined,
   );
-  await cluster.putIntent({ earlyPurge: { usedPercent: 50, replicaClusters: {} } });
+  await cluster.putIntent({ earlyPurge: { usedPercent: 80, replicaClusters: {} } });
   await waitForDecision();
   await switchOverTo(cluster, small);
   stalled.close();
@@ -190,6 +190,16 @@ test("a replica keeps the logs of the primary's lagging CDC client, which resume
   );
   resumed.close();
   expect(await isPurged()).toBe(false);
+
+  // With this threshold, the volume counts as almost full.
+  const blocking = await connectClient(small);
+  await waitUntil(
+    "the new primary to notice the client",
+    async () => (await small.status()).externalReaders !== undefined,
+  );
+  await cluster.putIntent({ earlyPurge: { usedPercent: 10, replicaClusters: {} } });
+  await waitUntil("the purge to pass the stalled client", isPurged, 60_000);
+  blocking.close();
 }, 280_000);
 
 test("a CDC client that keeps up does not stop the purge", async () => {
