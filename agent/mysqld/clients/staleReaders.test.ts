@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { isOverdue, selectReaderSessions } from "./staleReaders";
+import { isOverdue, selectReaderSessions, StaleReaderGate } from "./staleReaders";
 
 test("selects the application's sessions, with the age of what each is reading", () => {
   const session = (Id: number, change: object = {}) => ({
@@ -39,4 +39,26 @@ test.each([
   { name: "began to read after the deadline", readingSeconds: 59, isClosed: true },
 ])("a session that $name is closed: $isClosed", ({ readingSeconds, isClosed }) => {
   expect(isOverdue({ readingSeconds }, 60_900)).toBe(isClosed);
+});
+
+test.each([false, true])("the exporter is refused and disconnected only if cut off: %s", async (isCutOff) => {
+  const statements: string[] = [];
+  const respond = (sql: string) => {
+    statements.push(sql);
+    if (sql.includes("Select_priv")) return [{ user: "mysqld_exporter", host: "%" }];
+    const session = { Id: 7, User: "mysqld_exporter", Host: "10.0.0.7:40000", Command: "Sleep" };
+    return /processlist\b(?!_)/i.test(sql) ? [session] : [];
+  };
+  const gate = new StaleReaderGate({
+    session: () => ({ batch: async (all) => all.map(respond) }),
+    listOwnUsers: async () => [],
+    changeInitConnect: (change) => change(),
+    log: () => undefined,
+  });
+  await gate.refuse({ admitsMonitors: false, isCutOff });
+  expect(statements.at(-1)?.includes(Buffer.from("mysqld_exporter@%").toString("hex"))).toBe(!isCutOff);
+  await gate
+    .createEviction({ newSessions: "all", interruptsReads: isCutOff, isCancelled: () => false })
+    .closeSessions();
+  expect(statements.includes("KILL CONNECTION 7")).toBe(isCutOff);
 });

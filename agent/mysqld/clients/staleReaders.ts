@@ -83,7 +83,7 @@ export interface ReaderEvictionOptions {
    * monitor the server.
    */
   readonly newSessions: "none" | "readers" | "all";
-  /** Also closes the sessions that are in the middle of a read. */
+  /** Also closes the sessions that are in the middle of a read, and those of the exporter. */
   readonly interruptsReads?: boolean;
   readonly isCancelled: () => boolean;
 }
@@ -107,13 +107,19 @@ export class StaleReaderGate {
 
   constructor(private readonly dependencies: StaleReaderGateDependencies) {}
 
-  /** Repeat this call, because accounts change and mysqld may restart. @throws the server's error */
-  async refuse({ admitsMonitors }: { readonly admitsMonitors: boolean }): Promise<void> {
+  /**
+   * Repeat this call, because accounts change and mysqld may restart. A member that `isCutOff` exempts no account,
+   * because any of them may have been withdrawn. @throws the server's error
+   */
+  async refuse({
+    admitsMonitors,
+    isCutOff,
+  }: Readonly<Record<"admitsMonitors" | "isCutOff", boolean>>): Promise<void> {
     this.mayRefuse = true;
     const [[state] = []] = await this.run(["SELECT @@global.super_read_only readOnly"]);
     const endsWhenWritable = Number(state?.["readOnly"]) === 1;
     const exempt = await this.listAccounts(
-      OWN_ACCOUNTS_QUERY,
+      ...(isCutOff ? [] : [OWN_ACCOUNTS_QUERY]),
       ...(admitsMonitors ? [MONITOR_ACCOUNTS_QUERY] : []),
     );
     await this.setRefusal(buildStaleRefusal(exempt, { endsWhenWritable }));
@@ -139,7 +145,7 @@ export class StaleReaderGate {
       if (isFinished) return 0;
       const { ids, deadline } = (first ??= await this.closeIdleSessions(batch));
       const monitors = newSessions === "readers" ? await this.listAccounts(MONITOR_ACCOUNTS_QUERY) : [];
-      const sessions = (await this.listSessions()).filter(
+      const sessions = (await this.listSessions({ includesExporter: interruptsReads })).filter(
         ({ id, user }) =>
           ids.has(id) || (newSessions !== "none" && !monitors.some((one) => one.user === user)),
       );
@@ -167,8 +173,10 @@ export class StaleReaderGate {
     return { ids, deadline: performance.now() };
   }
 
-  private async listSessions(): Promise<ReaderSession[]> {
-    const exempt = (await this.listAccounts(OWN_ACCOUNTS_QUERY)).map(({ user }) => user);
+  private async listSessions({ includesExporter = false } = {}): Promise<ReaderSession[]> {
+    const exempt = includesExporter
+      ? []
+      : (await this.listAccounts(OWN_ACCOUNTS_QUERY)).map(({ user }) => user);
     const ownUsers = await this.dependencies.listOwnUsers();
     return selectReaderSessions(await this.run(SESSIONS_QUERIES), [...ownUsers, ...exempt]);
   }

@@ -192,7 +192,8 @@ export class StaleReplicaDrain {
     if (plan === undefined) return;
     const stage = staleness.isCutOff === true ? "cutOff" : plan.isUnrouted === true ? "unrouted" : "routed";
     if (stage !== "unrouted" && now() < plan.dueAt && !plan.current) return this.hasten("enforce");
-    if (!plan.isPrimary) await mysql.staleReaders.refuse({ admitsMonitors: stage === "unrouted" });
+    if (!plan.isPrimary)
+      await mysql.staleReaders.refuse({ admitsMonitors: stage === "unrouted", isCutOff: stage === "cutOff" });
     if (plan.current?.stage !== stage) {
       const eviction = mysql.staleReaders.createEviction({
         ...(plan.isPrimary ? { newSessions: "none" } : EVICTIONS[stage]),

@@ -255,12 +255,12 @@ async function expectWithdrawnSessionsEnd(scene: Scene, proxy: Address): Promise
 }
 
 async function expectSurvivorRefusesReaders({ primary, replica, other }: Scene): Promise<void> {
-  const readers = [await logIn(replica), await logIn(replica, WATCHER)];
+  const readers = [await logIn(replica), await logIn(replica, WATCHER), await logIn(replica, EXPORTER)];
   const closed = Promise.all(readers.map(waitForClose));
   await Promise.all([primary.kill(), other.kill()]);
   await closed;
   expect([await readOnce(replica), await readOnce(replica, WATCHER)]).toEqual(["failed", "failed"]);
-  expect(await read(await logIn(replica, EXPORTER), "SELECT 1 n")).toBe(1);
+  await expect(logIn(replica, EXPORTER).then((one) => one.query("SELECT 1"))).rejects.toThrow();
 }
 
 testInNamespace(
