@@ -80,6 +80,8 @@ export interface ArchiveSegment {
   readonly version: string;
   /** The options under which the transactions were committed. Absent up to 0.5.0. */
   readonly dataOptions?: DataOptions;
+  /** Set if the cluster has `spec.encryption`, so that no unencrypted cluster replicates it. Absent up to 0.7.0. */
+  readonly isSourceEncrypted?: true;
   /** This field and `path` have the same meaning as in a backup manifest. */
   readonly encrypted?: BackupManifest["encrypted"];
   readonly path?: string;

@@ -211,6 +211,7 @@ export class ArchiveSession {
       serverUuid: uuid,
       version,
       dataOptions,
+      ...(committed.isEncrypted && { isSourceEncrypted: true }),
     };
     const segment = await segments.add(number, { data: data(), metadata });
     if (segment === undefined)

@@ -44,6 +44,9 @@ export type BinlogSourceEndpoint = Pick<ArchiverConfig, "source" | "members" | "
   readonly connectTimeoutMs?: number;
 };
 
+/** The column `encrypts` is 1 on a member of a cluster with `spec.encryption`. */
+export const ENCRYPTS_COLUMN = "@@GLOBAL.innodb_redo_log_encrypt encrypts";
+
 /** A server's GTID sets at one point in time. */
 export interface ServerGtidSnapshot {
   readonly uuid: string;
@@ -55,6 +58,8 @@ export interface ServerGtidSnapshot {
   readonly gtids: GtidSet;
   /** The part of `gtids` that is no longer in the binary logs. */
   readonly purged: GtidSet;
+  /** Set if the server's cluster has `spec.encryption`. */
+  readonly isEncrypted?: true;
 }
 
 export interface BinlogSourceConnection {
@@ -81,8 +86,8 @@ export async function readServerGtidSnapshot(
 ): Promise<ServerGtidSnapshot & { readonly isReadOnly: boolean }> {
   const { queryRow, socket } = await connectToBinlogSource(endpoint);
   try {
-    const { uuid, version, at } = await queryRow(
-      "SELECT @@server_uuid uuid, VERSION() version, DATE_FORMAT(UTC_TIMESTAMP(6), '%Y-%m-%dT%H:%i:%s.%fZ') at",
+    const { uuid, version, at, encrypts } = await queryRow(
+      `SELECT @@server_uuid uuid, VERSION() version, DATE_FORMAT(UTC_TIMESTAMP(6), '%Y-%m-%dT%H:%i:%s.%fZ') at, ${ENCRYPTS_COLUMN}`,
     );
     // The order matters. The time is read first, so every commit acknowledged before it is in the GTID set.
     // super_read_only is read last, because a deposed primary becomes read-only before it commits its
@@ -98,6 +103,7 @@ export async function readServerGtidSnapshot(
       serverTime: String(at),
       gtids: parseGtidSet(String(gtids)),
       purged: parseGtidSet(String(purged)),
+      ...(Number(encrypts) === 1 && { isEncrypted: true }),
     };
   } finally {
     socket.destroy();

@@ -48,6 +48,8 @@ export interface ArchiveFeedOptions {
   canSwitchToLive(known: GtidSet): boolean;
   /** Reports that everything committed up to this time has been sent. */
   reportProgress(at: string): void;
+  /** Throws if this segment must not be replicated. */
+  checkSegment(segment: ArchiveSegment): void;
 }
 
 /** Each poll for the next segment is a request to the store. */
@@ -104,6 +106,7 @@ export class ArchiveFeed {
       const segment = await segments.read(number + 1);
       if (segment) {
         if (getTimelineId(segment) !== current.id) throw forkError(getTimelineId(segment));
+        this.options.checkSegment(segment);
         await this.sendSegment(archive, segment);
         [last, number, emptyPolls] = [segment, segment.number, 0];
         reportProgress(segment.lastCommit);

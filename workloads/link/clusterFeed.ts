@@ -5,6 +5,7 @@ import { containsGtidSet, type GtidSet, type GtidText } from "../../api/mysql/gt
 import type { LinkFeedStatus as FeedState, ClusterLinkSource } from "../../api/wire/link";
 import {
   connectToBinlogSource,
+  ENCRYPTS_COLUMN,
   readPrimaryGtidSnapshot,
   type BinlogSourceConnection,
   type BinlogSourceEndpoint,
@@ -63,7 +64,7 @@ export class ClusterBinlogFeed {
 
   /** The controller cannot read the spec of a remote source, and sees a switchover only after it has happened. */
   private async refuseEncryptedSource({ queryRow }: BinlogSourceConnection): Promise<void> {
-    const { encrypts } = await queryRow("SELECT @@GLOBAL.innodb_redo_log_encrypt encrypts");
+    const { encrypts } = await queryRow(`SELECT ${ENCRYPTS_COLUMN}`);
     this.isSourceRefused = Number(encrypts) === 1;
     if (this.isSourceRefused) throw new BinlogStreamError(FATAL_SOURCE_ERRNO, ENCRYPTED_SOURCE);
   }
@@ -96,14 +97,23 @@ export class ClusterBinlogFeed {
         signal,
         canSwitchToLive: (has) => primary?.canServe(has) === true,
         reportProgress: (until) => (this.state = { archive: { until } }),
+        checkSegment: ({ isSourceEncrypted }) => {
+          if (isSourceEncrypted && !receiver.isEncrypted)
+            throw new BinlogStreamError(FATAL_SOURCE_ERRNO, ENCRYPTED_SOURCE);
+        },
       });
     } catch (cause) {
-      const reasons = [getErrorMessage(cause), ...(primary ? [primary.unavailableReason] : [])];
-      throw new Error(reasons.join("; the source primary cannot be used either: "), { cause });
+      throw explainArchiveError(cause, primary);
     } finally {
       ended.abort();
     }
   }
+}
+
+function explainArchiveError(cause: unknown, primary: PrimaryProbe | undefined): Error {
+  if (cause instanceof BinlogStreamError && cause.errno === FATAL_SOURCE_ERRNO) return cause;
+  const reasons = [getErrorMessage(cause), ...(primary ? [primary.unavailableReason] : [])];
+  return new Error(reasons.join("; the source primary cannot be used either: "), { cause });
 }
 
 class PrimaryProbe {
