@@ -24,6 +24,10 @@ const isWarning = (errno: number, status: SqlRow): boolean =>
 
 const ER_LOCK_WAIT_TIMEOUT = 1205;
 
+/** A failed write to a binary log cache (EE_WRITE or ER_ERROR_ON_WRITE), or to the files of an index build. */
+const TEMPORARY_FILE_ERRORS: ReadonlySet<number> = new Set([3, 1026, 1878]);
+const TEMPORARY_FILE_REMEDY = ": expand the volume or, with spec.encryption, add memory and restart";
+
 const STATEMENT_TYPE =
   /Query: '\s*(GRANT|REVOKE|SET PASSWORD|(?:CREATE|ALTER|DROP|RENAME)(?: (?:TABLE|DATABASE|INDEX|USER|VIEW))?)\b/i;
 
@@ -47,6 +51,7 @@ export function parseApplierError(status: SqlRow, worker: SqlRow | undefined): A
 }
 
 function describeCause(errno: number, cause: string): string {
+  if (TEMPORARY_FILE_ERRORS.has(errno)) return TEMPORARY_FILE_REMEDY;
   const table = /^(?:Could not execute \w+ event on|Column \d+ of) table '?([^;']+)/.exec(cause)?.[1];
   if (table !== undefined) return ` on table ${table}`;
   const type = STATEMENT_TYPE.exec(cause)?.[1]?.toUpperCase();
