@@ -142,7 +142,8 @@ test("an in-place restore prints each step once and reports the Job's error", as
   const cli = new CliTestHarness(undefined, undefined, harness.kube);
   const backup = buildSucceededBackup("nightly", "2026-11-21T02:30:00Z");
   const store = SAMPLE_BACKUP_STORES.stores?.[0];
-  harness.kube.put({ ...backup, status: { ...backup.status, path: "5e0c/base/x", store } } as MySQLBackup);
+  const path = `${harness.cluster().status?.clusterId}/base/x`;
+  harness.kube.put({ ...backup, status: { ...backup.status, path, store } } as MySQLBackup);
   const nameOf = (): string => harness.kube.all("MySQLRestore")[0]?.metadata.name ?? "";
   const steps = [
     () => undefined,
