@@ -256,7 +256,7 @@ spec:
                       type: array
                       maxItems: 10
                       x-kubernetes-list-type: set
-                      items: { type: string, enum: [missingCommits, options, rows, generatedValues, constraints, uncheckedSkips, definers, collations, plainFiles, all] }
+                      items: { type: string, enum: [missingCommits, options, rows, generatedValues, constraints, uncheckedSkips, definers, collations, definitions, plainFiles, all] }
                       description: >-
                         Ways in which the restored data may differ from its source. Any other known difference fails the
                         test, as it would a restore.

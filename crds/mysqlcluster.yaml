@@ -3093,7 +3093,7 @@ spec:
                   type: array
                   maxItems: 10
                   x-kubernetes-list-type: set
-                  items: { type: string, enum: [missingCommits, options, rows, generatedValues, constraints, uncheckedSkips, definers, collations, plainFiles, all] }
+                  items: { type: string, enum: [missingCommits, options, rows, generatedValues, constraints, uncheckedSkips, definers, collations, definitions, plainFiles, all] }
                   description: >-
                     Ways in which the initial data may differ from the backup, SQL files or server that it comes from. Any
                     other known difference stops the bootstrap, and the message gives the value to set. It has no effect

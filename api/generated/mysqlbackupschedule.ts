@@ -62,6 +62,7 @@ export interface MySQLBackupScheduleSpecRestoreTest {
     | "uncheckedSkips"
     | "definers"
     | "collations"
+    | "definitions"
     | "plainFiles"
     | "all"
   )[];

@@ -1422,6 +1422,7 @@ export interface MySQLClusterSpec {
     | "uncheckedSkips"
     | "definers"
     | "collations"
+    | "definitions"
     | "plainFiles"
     | "all"
   )[];

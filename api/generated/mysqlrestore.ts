@@ -55,6 +55,7 @@ export interface MySQLRestoreSpec {
     | "uncheckedSkips"
     | "definers"
     | "collations"
+    | "definitions"
     | "plainFiles"
     | "all"
   )[];

@@ -13,6 +13,7 @@ export const DIFFERENCE_KINDS: Readonly<Record<DifferenceKind, string>> = {
   uncheckedSkips: "Unchecked conflicts with skipped transactions",
   definers: "Other definers than an SQL file names",
   collations: "Other collations than the source has",
+  definitions: "Columns whose definition may have lost an emoji",
   plainFiles: "Unencrypted files on a volume of an encrypted cluster",
 };
 

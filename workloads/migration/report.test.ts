@@ -5,7 +5,7 @@ import { BEHAVIOUR_VARIABLE_DEFAULTS } from "../../api/mysql/behaviourVariables"
 import { formatMigrationReportLine, parseMigrationReportLine } from "../../api/wire/migrationReport";
 import { disableUnsafeEvents } from "./events";
 import { describeProgramRisks } from "./programWarnings";
-import { buildMigrationReport, summariseMigrationReport } from "./report";
+import { buildMigrationReport, describeSchemaScope, summariseMigrationReport } from "./report";
 import { fixSchema } from "./schemaFixes";
 import { compareSettings, type SourceSettings } from "./settings";
 import { listDefinitionWords } from "./trial/definitionWords";
@@ -231,4 +231,14 @@ describe("options that differ from the source's", () => {
   test("do not stop the copy if they can only make a statement fail", () => {
     expect(buildReport({ sql_mode: "STRICT_ALL_TABLES", wait_timeout: "60" }).problems).toEqual([]);
   });
+});
+
+test("a column whose definition may have lost an emoji stops the migration until that is accepted", () => {
+  const schema = { tables: [{ uncertainColumns: ["`app`.`t`.`mood`"] }], programs: [] };
+  const findings = [describeSchemaScope(schema, { series: "9.7" })];
+  const servers = { source: "5.7.29", target: "9.7.4" };
+  expect(buildMigrationReport(servers, findings).problems).toEqual([
+    expect.stringMatching(/`mood` contains a question mark.* add definitions to spec.acceptDifferences/),
+  ]);
+  expect(buildMigrationReport(servers, findings, ["definitions"]).problems).toEqual([]);
 });

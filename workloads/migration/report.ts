@@ -138,13 +138,13 @@ export function describeSchemaScope(
         (db) =>
           `The database ${db} is read-only on the source, but not in the cluster. Run ALTER DATABASE with READ ONLY = 1 after the cutover.`,
       ),
-      ...tables
-        .flatMap(({ uncertainColumns = [] }) => uncertainColumns)
-        .map(
-          (column) =>
-            `The definition of the column ${column} contains a question mark, which this source also shows in place of an emoji. If an ENUM or SET member has one, change the column to VARCHAR on the source. If the default value has one, set it again after the cutover.`,
-        ),
     ],
+    differences: tables
+      .flatMap(({ uncertainColumns = [] }) => uncertainColumns)
+      .map((column) => ({
+        kind: "definitions",
+        message: `The definition of the column ${column} contains a question mark, which this source also shows in place of an emoji. If an ENUM or SET member has one, change the column to VARCHAR on the source. If the default value has one, set it again after the cutover.`,
+      })),
     rejectedObjects: [...unreadable, ...packages],
   };
 }
