@@ -1,4 +1,5 @@
 /** Shared setup and scenarios for the proxy tests with real members. */
+import type { Connection, RowDataPacket } from "mysql2/promise";
 import { expect } from "vitest";
 import { freezeInstanceProcesses } from "../applications/loopback";
 import { LOOPBACK_PORTS, LoopbackCluster, type LoopbackInstance } from "../process/cluster";
@@ -108,4 +109,53 @@ export async function expectProxyClientsFailOver(
     await readServerUuid(await cluster.waitForPrimary({ limitMs: PROXY_TEST_TIMEOUT_MS })),
   );
   clients.close();
+}
+
+const COUNT_ROWS = "SELECT COUNT(*) n, @@server_uuid uuid FROM app.knocks";
+
+const countRows = (connection: Connection) =>
+  connection.query<RowDataPacket[]>({ sql: COUNT_ROWS, timeout: 20_000 }).then(
+    ([[row]]) => ({ n: Number(row?.["n"]), uuid: String(row?.["uuid"]) }),
+    () => undefined,
+  );
+
+/** Blocks the applier of one replica and then of both, with clients on the read and split ports. */
+export async function expectNoStaleReadsThroughProxy(cluster: LoopbackCluster, host: string): Promise<void> {
+  const primary = await cluster.waitForPrimary({ limitMs: PROXY_TEST_TIMEOUT_MS });
+  const { maxLagMs } = cluster.intent;
+  await cluster.putIntent({ maxLagMs: 2_000 });
+  await using cleanUps = new AsyncDisposableStack();
+  cleanUps.defer(async () => void (await cluster.putIntent({ maxLagMs })));
+  const keep = (connection: Connection) => cleanUps.adopt(connection, (one) => one.destroy());
+  const connect = async (portName: ProxyPortName) => keep(await connectToProxyPort(host, portName));
+  const portNames = ["read", "split"] as const;
+  for (const replica of cluster.instances.filter((one) => one !== primary)) {
+    const uuid = await readServerUuid(replica);
+    const clients: Connection[] = [];
+    for (const portName of portNames)
+      await waitUntil(`the ${portName} port to read from ${replica.name}`, async () => {
+        const client = await connect(portName);
+        clients.push(client);
+        return (await countRows(client))?.uuid === uuid;
+      });
+    const lockHolder = keep(await replica.connect()).on("error", () => undefined);
+    await lockHolder.query("LOCK TABLES app.knocks READ");
+    await primary.sql("INSERT INTO app.knocks VALUES ()");
+    const current = Number((await primary.sql(COUNT_ROWS))[0]?.["n"]);
+    const hasMoved = async () => (await replica.status()).staleReaders === "moved";
+    await waitUntil(`${replica.name} to move its readers`, hasMoved, 60_000);
+    // A proxy may move a client to another member, or disconnect it.
+    const listOldResults = async () =>
+      (await Promise.all([...clients, ...clients].map(countRows))).filter((one) => one && one.n !== current);
+    await expect.poll(listOldResults, { timeout: 5_000 }).toEqual([]);
+    for (const portName of portNames) {
+      await waitUntil(
+        `the ${portName} port to serve reads`,
+        async () => !!(await countRows(await connect(portName))),
+      );
+      for (let count = 0; count < 6; count += 1) clients.push(await connect(portName));
+    }
+    expect(await listOldResults()).toEqual([]);
+    expect(Number((await replica.sql(COUNT_ROWS))[0]?.["n"])).toBeLessThan(current);
+  }
 }

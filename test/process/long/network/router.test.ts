@@ -21,6 +21,7 @@ import { connectToEndpoint, identifyConnectedMember, identifyRoutedMember } from
 import { connectToProxyPort, listProxyPortNames } from "../../../kit/proxy/clients";
 import { ReconnectingWriters, type ClientEndpoint } from "../../../kit/clients/reconnectingWriters";
 import {
+  expectNoStaleReadsThroughProxy,
   expectProxyClientsFailOver,
   waitForNextPrimary,
   waitForWritableCluster,
@@ -170,6 +171,12 @@ test("restarting Router or its sidecar does not affect connections on port 3306"
   expect(await queryValue(connection, "SELECT 1")).toBe(1);
   connection.destroy();
 });
+
+test(
+  "Router serves no stale rows on ports 3307 and 3308",
+  () => expectNoStaleReadsThroughProxy(cluster, pod.host),
+  PROXY_TEST_TIMEOUT_MS,
+);
 
 /** Writes through both ports during the same fault. */
 async function expectNoMisrouting(description: string, cause: () => Promise<void>): Promise<void> {
