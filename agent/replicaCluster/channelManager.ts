@@ -1,11 +1,12 @@
 /** Manages the replication channel from a leader to its cluster's replication link. */
 import { getErrorMessage } from "../../utils/errorMessage";
-import { formatGtidSet, parseGtidSet } from "../../api/mysql/gtid";
+import { containsGtidSet, formatGtidSet, parseGtidSet, type GtidSet } from "../../api/mysql/gtid";
 import { LINK_SUBJECT, LINK_FEED_STATUS_SCHEMA, type LinkFeedStatus } from "../../api/wire/link";
 import { EXTERNAL_SERVER_ID } from "../../api/wire/externalServer";
 import type { MysqldServer } from "../mysqld/server";
 import type { SqlRow, MysqlSession } from "../mysqld/connections/session";
 import { getReplicationAccount } from "../mysqld/sql";
+import { MARK_ACCOUNTS_AS_CURRENT_SQL } from "../mysqld/withdrawal/copiedAccounts";
 import { parseApplierError, type ApplierError } from "./applierError";
 import { queryReplicationLink } from "./linkClient";
 import { injectEmptyTransactions } from "./skipTransactions";
@@ -45,6 +46,8 @@ export class SiteChannelManager {
   sourceVersion: string | undefined;
   private linkAddress: string | undefined;
   private progress: ReplicationProgress | undefined;
+  /** What the source, or else its archive, had at this leader's first contact. */
+  private firstSourceGtids: GtidSet | undefined;
   private probedAt = -Infinity;
   private isProbing = false;
 
@@ -66,6 +69,24 @@ export class SiteChannelManager {
     if (channel?.isSourcePurged)
       await injectEmptyTransactions(this.session, parseGtidSet(skippableGtids), SKIP_BUDGET_MS);
     await this.ensureChannel(channel);
+    await this.admitCopiedAccounts(channel);
+  }
+
+  /** The lag is no evidence for this, because it is also zero before the first transaction has arrived. */
+  private async admitCopiedAccounts(channel: SiteChannelState | undefined): Promise<void> {
+    const { server, firstSourceGtids } = this;
+    if (!channel || !firstSourceGtids || server.withdrawals.hasCopiedAccounts !== true) return;
+    if (!containsGtidSet(channel.executedGtids, firstSourceGtids)) return;
+    await this.session.query(MARK_ACCOUNTS_AS_CURRENT_SQL, QUERY_TIMEOUT_MS);
+    await server.withdrawals.checkCopiedAccounts();
+  }
+
+  /** The earlier set is replaced if it has become unreachable, as after a failover at the source. */
+  private recordSourceGtids(text: string | undefined): void {
+    if (text === undefined) return;
+    const gtids = parseGtidSet(text);
+    if (!this.firstSourceGtids || !containsGtidSet(gtids, this.firstSourceGtids))
+      this.firstSourceGtids = gtids;
   }
 
   /** Reads the channel without resetting it. */
@@ -120,6 +141,7 @@ export class SiteChannelManager {
       this.archive = archive;
       this.sourceVersion = sourceVersion ?? this.sourceVersion;
       progress.recordSource(source, performance.now());
+      this.recordSourceGtids(source?.gtids ?? archive?.endGtids);
     } catch (error) {
       progress.recordSource({ error: getErrorMessage(error) }, performance.now());
     } finally {

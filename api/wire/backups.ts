@@ -506,7 +506,10 @@ export interface ApplicationNames {
 export type AccountLockScope = "all" | "managed";
 
 /** What a Job reports about the accounts in the data. */
-export type RestoredAccounts = Pick<RestoredDataMarker, "accounts" | "locks" | "follows" | "application">;
+export type RestoredAccounts = Pick<
+  RestoredDataMarker,
+  "accounts" | "locks" | "follows" | "awaitsSource" | "application"
+>;
 
 // Files for the agent of a restored cluster
 
@@ -534,6 +537,8 @@ export interface RestoredDataMarker {
   readonly locks?: AccountLockScope;
   /** The data is for a new replica cluster, which keeps the source's root and application passwords. */
   readonly follows?: true;
+  /** The replica cluster's data is older than its source's, so it admits no client until it has caught up. */
+  readonly awaitsSource?: true;
   readonly application?: ApplicationNames;
   /** The warnings about the data, for the same purpose. */
   readonly warnings?: readonly string[];

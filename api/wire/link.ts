@@ -116,6 +116,8 @@ export const LINK_FEED_STATUS_SCHEMA = objectSchema({
     objectSchema({
       /** Everything committed by this time (RFC 3339) has been forwarded. Absent if not known yet. */
       until: maybe(stringSchema),
+      /** What the replica had been sent when the link last reached the end of the archive. */
+      endGtids: maybe(gtidSetSchema),
     }),
   ),
 });

@@ -7,9 +7,15 @@ test.each([
   ["a new cluster with older data locks every account", {}, false, { accounts: [], locks: "all" }],
   ["a new cluster with the latest data keeps those made in SQL", {}, true, { accounts, locks: "managed" }],
   [
-    "a replica cluster keeps the accounts of its source",
+    "a replica cluster with older data waits for the accounts of its source",
     { follows: true },
     false,
+    { accounts, follows: true, awaitsSource: true },
+  ],
+  [
+    "a replica cluster with the latest data keeps its accounts",
+    { follows: true },
+    true,
     { accounts, follows: true },
   ],
   ["a rebuilt member keeps the accounts of its cluster", { joins: true }, false, { accounts }],

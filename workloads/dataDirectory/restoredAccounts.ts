@@ -26,13 +26,14 @@ interface CopiedAccounts {
 
 /**
  * Any account of older data may have been withdrawn since. Data for an existing cluster gets that cluster's
- * accounts, and a replica cluster receives the withdrawals from its source. Pure.
+ * accounts, and a replica cluster waits for the withdrawals of its source. Pure.
  */
 export function decideAccountLocks(
   { beside, joins, follows }: Pick<RestoreJobConfig, "beside" | "joins" | "follows">,
   { accounts = [], isLatest = false }: CopiedAccounts,
-): Required<Pick<RestoredAccounts, "accounts">> & Pick<RestoredAccounts, "locks" | "follows"> {
+): Required<Pick<RestoredAccounts, "accounts">> &
+  Pick<RestoredAccounts, "locks" | "follows" | "awaitsSource"> {
   if (beside === true || joins === true) return { accounts };
-  if (follows === true) return { accounts, follows };
+  if (follows === true) return isLatest ? { accounts, follows } : { accounts, follows, awaitsSource: true };
   return isLatest ? { accounts, locks: "managed" } : { accounts: [], locks: "all" };
 }

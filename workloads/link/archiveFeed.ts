@@ -48,6 +48,8 @@ export interface ArchiveFeedOptions {
   canSwitchToLive(known: GtidSet): boolean;
   /** Reports that everything committed up to this time has been sent. */
   reportProgress(at: string): void;
+  /** Reports that the whole archive has been sent, and the transactions that the replica then has. */
+  reportEnd(gtids: GtidSet): void;
   /** Throws if this segment must not be replicated. */
   checkSegment(segment: ArchiveSegment): void;
 }
@@ -112,7 +114,11 @@ export class ArchiveFeed {
         reportProgress(segment.lastCommit);
         continue;
       }
-      if (emptyPolls++ % POLLS_PER_CHECKPOINT === 0) await this.readCheckpoint(segments, last, number);
+      if (emptyPolls++ % POLLS_PER_CHECKPOINT === 0) {
+        await this.readCheckpoint(segments, last, number);
+        // A hole in the archive is not its end.
+        if (number >= (current.segmentNumbers.at(-1) ?? 0)) this.options.reportEnd(this.replicaGtids);
+      }
       await sleep(POLL_INTERVAL_MS, undefined, { signal });
     }
   }

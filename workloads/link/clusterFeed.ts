@@ -1,7 +1,7 @@
 /** Streams another cluster's transactions from its primary if possible, and otherwise from its archive. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { getErrorMessage } from "../../utils/errorMessage";
-import { containsGtidSet, type GtidSet, type GtidText } from "../../api/mysql/gtid";
+import { containsGtidSet, formatGtidSet, type GtidSet, type GtidText } from "../../api/mysql/gtid";
 import type { LinkFeedStatus as FeedState, ClusterLinkSource } from "../../api/wire/link";
 import {
   connectToBinlogSource,
@@ -96,7 +96,9 @@ export class ClusterBinlogFeed {
         sender,
         signal,
         canSwitchToLive: (has) => primary?.canServe(has) === true,
-        reportProgress: (until) => (this.state = { archive: { until } }),
+        reportProgress: (until) => (this.state = { archive: { ...this.state.archive, until } }),
+        reportEnd: (gtids) =>
+          (this.state = { archive: { ...this.state.archive, endGtids: formatGtidSet(gtids) } }),
         checkSegment: ({ isSourceEncrypted }) => {
           if (isSourceEncrypted && !receiver.isEncrypted)
             throw new BinlogStreamError(FATAL_SOURCE_ERRNO, ENCRYPTED_SOURCE);

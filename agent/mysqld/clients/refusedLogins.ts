@@ -1,4 +1,5 @@
 /** Refuses the connections of certain accounts, with statements in front of the user's `init_connect`. Pure. */
+import { LINK_USERNAME } from "../../../api/kinds/reservedNames";
 import { quoteString } from "../../../api/mysql/quote";
 import { buildSetInitConnectPrefixSql } from "./heldLogins";
 
@@ -30,6 +31,13 @@ export const buildLoginRefusal = (accounts: readonly MysqlAccount[]): string =>
   accounts.length === 0 ? "" : buildRefusal(buildAccountCondition(accounts), LOGIN_REFUSAL_TEXT);
 
 const SOCKET_SUFFIX = "@localhost";
+const IS_OVER_NETWORK = `RIGHT(CAST(USER() AS BINARY), ${SOCKET_SUFFIX.length}) <> ${toHex(SOCKET_SUFFIX)}`;
+
+/** Refuses every account, except on the Unix socket. The link's password never comes from a backup. */
+export const COPIED_ACCOUNTS_REFUSAL = buildRefusal(
+  `${IS_OVER_NETWORK} AND NOT (${buildAccountCondition([{ user: LINK_USERNAME, host: "%" }])})`,
+  `${LOGIN_REFUSAL_TEXT} is unknown until this replica cluster has caught up`,
+);
 
 /**
  * Refuses every other account, except on the Unix socket. With `endsWhenWritable`, a promotion does not have to
@@ -41,7 +49,7 @@ export function buildStaleRefusal(
 ): string {
   const conditions = [
     ...(endsWhenWritable ? ["@@global.super_read_only"] : []),
-    `RIGHT(CAST(USER() AS BINARY), ${SOCKET_SUFFIX.length}) <> ${toHex(SOCKET_SUFFIX)}`,
+    IS_OVER_NETWORK,
     `NOT (${buildAccountCondition(exempt)})`,
   ];
   return buildRefusal(conditions.join(" AND "), STALE_REFUSAL_TEXT);

@@ -22,6 +22,7 @@ import {
 } from "./restoredAccounts";
 import type { MysqldServer } from "../server";
 import { runUnloggedOnFencedServer } from "../connections/unlogged";
+import { MARK_ACCOUNTS_AS_COPIED_SQL } from "../withdrawal/copiedAccounts";
 
 /** Whether the volume's record says that the data still have the accounts of a backup. */
 export const hasAccountsFromBackup = ({ options: { hostState } }: MysqldServer): boolean =>
@@ -43,7 +44,7 @@ export async function takeOverRestoredAccounts(server: MysqldServer, hasServed: 
 
 /** Runs on the first member only. The others copy the result with the data. */
 async function replaceAccounts(server: MysqldServer): Promise<void> {
-  const { rootHosts, log } = server.options;
+  const { hostState, paths, rootHosts, log } = server.options;
   const secrets = await server.options.secrets();
   if (await applyPreservedAccounts(server)) {
     await runUnloggedOnFencedServer(server, buildResetAfterPreservationSql(secrets));
@@ -51,11 +52,13 @@ async function replaceAccounts(server: MysqldServer): Promise<void> {
   }
   const former = await server.session("control").query(SOURCE_CLUSTER_ACCOUNTS_QUERY);
   const locked = await readAccountLockScope(server);
+  const awaitsSource = hostState.isRestored && (await readMarker(paths)).awaitsSource === true;
   await runUnloggedOnFencedServer(server, [
     ...buildResetRestoredAccountsSql(secrets, rootHosts, former, {
       follows: !locked && (await isSourceCopy(server)),
     }),
     ...(locked ? buildUnlockRootAndAppSql(secrets, rootHosts) : []),
+    ...(awaitsSource ? [MARK_ACCOUNTS_AS_COPIED_SQL] : []),
   ]);
   log("applied this cluster's accounts to the restored data", { former, locked });
 }

@@ -9,11 +9,17 @@ import { WITHDRAWAL_SCHEMA, type Withdrawal, type WithdrawalsResponse } from "..
 import { getErrorMessage } from "../../../utils/errorMessage";
 import { groupByKey } from "../../../utils/groupBy";
 import { parseProcesslistRow, type ProcesslistRow } from "../clients/processlist";
-import { buildLoginRefusal, buildSetLoginRefusalSql, findLoginRefusal } from "../clients/refusedLogins";
+import {
+  buildLoginRefusal,
+  buildSetLoginRefusalSql,
+  COPIED_ACCOUNTS_REFUSAL,
+  findLoginRefusal,
+} from "../clients/refusedLogins";
 import { isStatementRejected, killMysqlConnection, type MysqlSession } from "../connections/session";
 import { createSerialQueue } from "../../runtime/serialQueue";
 import { isSessionOfUser, isStreamingUsername } from "../../../api/mysql/binlogAccount";
 import { mayMatchClient } from "../../../api/mysql/accountHosts";
+import { areAccountsCopied } from "./copiedAccounts";
 import { readWithdrawals } from "./table";
 
 /** Access must end within five seconds, and a replica cluster's replica is two polls away from the change. */
@@ -49,6 +55,8 @@ export interface WithdrawalGuardDependencies {
 export class WithdrawalGuard {
   /** Unset in a cluster without peers. */
   fetchFromPrimary: FetchWithdrawals | undefined;
+  /** Every login is refused, because the source may have withdrawn any account of the backup. Undefined until read. */
+  hasCopiedAccounts: boolean | undefined;
   private state: GuardState | undefined;
   private readonly serialise = createSerialQueue();
   /** The executed GTID set at the last successful check, so that an idle server is not queried. */
@@ -76,7 +84,25 @@ export class WithdrawalGuard {
       await this.save({ handledSerial: getLatestSerial(earlier, 0), unapplied: [] });
       this.lateLogins = new Map();
       this.fetchedAt = -Infinity;
+      this.hasCopiedAccounts = undefined;
+      await this.refuseCopiedAccounts();
     });
+  }
+
+  /** Admits clients without waiting for the next poll, if the accounts have become current. @throws the server's error */
+  checkCopiedAccounts(): Promise<void> {
+    return this.serialise(() => this.refuseCopiedAccounts());
+  }
+
+  /** Only a start of mysqld can bring copied accounts, so other clusters are not queried again. */
+  private async refuseCopiedAccounts(): Promise<void> {
+    const { session, log } = this.dependencies;
+    const before = this.hasCopiedAccounts;
+    if (before === false) return;
+    const isCopied = (await areAccountsCopied(session())) ?? before ?? false;
+    await this.refuseLogins((await this.load()).unapplied, isCopied);
+    this.hasCopiedAccounts = isCopied;
+    if (isCopied && !before) log("refusing all logins until this cluster has caught up with its source", {});
   }
 
   /** Answers a replica. @throws the server's error */
@@ -115,6 +141,7 @@ export class WithdrawalGuard {
   /** `fetched` is undefined on the primary. @throws the server's error */
   enforce(fetched?: WithdrawalsResponse): Promise<void> {
     return this.serialise(async () => {
+      await this.refuseCopiedAccounts();
       const before = await this.load();
       const applied = await readWithdrawals(this.dependencies.session(), before.handledSerial);
       const next = advanceGuardState(before, { applied, fetched });
@@ -127,9 +154,12 @@ export class WithdrawalGuard {
     });
   }
 
-  private async refuseLogins(accounts: readonly Withdrawal[]): Promise<void> {
+  private async refuseLogins(
+    accounts: readonly Withdrawal[],
+    refusesAll = this.hasCopiedAccounts,
+  ): Promise<void> {
     const session = this.dependencies.session();
-    const refusal = buildLoginRefusal(accounts);
+    const refusal = refusesAll ? COPIED_ACCOUNTS_REFUSAL : buildLoginRefusal(accounts);
     const { present } = await session.row("SELECT @@global.init_connect present", QUERY_TIMEOUT_MS);
     if (findLoginRefusal(String(present)) === refusal) return;
     await this.dependencies.changeInitConnect(async () => {

@@ -3,8 +3,9 @@ import { execFileSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from "vitest";
 import type { MySQLUserSpec } from "../../../../api/kinds/mysqluser";
+import { SITE_PHASE, WRITER_ACTION } from "../../../../api/wire/site";
 import { startClusterArchiver } from "../../../kit/backup/archiveJob";
 import {
   getDirectoryStore,
@@ -14,7 +15,7 @@ import {
 } from "../../../kit/backup/backupJob";
 import { readLockedAccounts, unlockSqlAccounts } from "../../../kit/backup/copiedAccounts";
 import { resolveMysqlClientCommands } from "../../../kit/dumps/clients";
-import { runAsAgent } from "../../../kit/loopback/sessions";
+import { runAndClose, runAsAgent } from "../../../kit/loopback/sessions";
 import { crashPrimary, initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
 import { LoopbackAccountsController } from "../../../kit/process/accountsController";
 import {
@@ -23,7 +24,9 @@ import {
   type LoopbackCluster,
   type LoopbackInstance,
 } from "../../../kit/process/cluster";
+import { getAgentLogin } from "../../../kit/process/podSetup";
 import { openConnection } from "../../../kit/process/query";
+import { SITE_CLUSTER_IDS, TwoSiteHarness } from "../../../kit/process/twoSites";
 import { sleep, waitUntil } from "../../../kit/waits";
 
 const LIMIT_MS = 200_000;
@@ -235,3 +238,66 @@ test.each([
   },
   600_000,
 );
+
+/** Starts a replica cluster on the backup, without its link. */
+async function startReplicaCluster(members: number) {
+  const data = mkdtempSync(join(source.directory, "volume-"));
+  const request = { store: getDirectoryStore(source), path: paths.backup, data, follows: true };
+  await runJob("restore", prepareRestoreJobConfig(source, request));
+  const sites = new TwoSiteHarness(COPY_SUBNET - 1);
+  onTestFinished(() => sites.stopLink("b"));
+  const site = { ...sites.getSourceSettings("b"), clusterId: source.intent.clusterId, begins: true };
+  const clusterId = SITE_CLUSTER_IDS.b;
+  const cluster = await startRelaxedCluster({
+    subnet: COPY_SUBNET,
+    members,
+    restoredVolume: data,
+    clusterId,
+    site,
+  });
+  copy = cluster;
+  Object.assign(sites.clusters, { a: source, b: cluster });
+  await initialiseCluster(cluster, LIMIT_MS);
+  // `init_connect` does not run for `dropped`, which has CONNECTION_ADMIN.
+  const listAdmittedByMember = () =>
+    Promise.all(
+      cluster.instances.map(async ({ host }) =>
+        (await listAdmitted(host)).filter((one) => !one.startsWith("dropped:")),
+      ),
+    );
+  return { sites, listAdmittedByMember };
+}
+
+test("a replica cluster admits no login of its backup on any member, until it has caught up", async () => {
+  await runAsAgent(primary, "ALTER USER report IDENTIFIED BY 'Report-2'");
+  logins.push("report:Report-2");
+  const { sites, listAdmittedByMember } = await startReplicaCluster(2);
+  expect(await listAdmittedByMember()).toEqual([[], []]);
+  await sites.link("b");
+  const admitted = new Set<string>();
+  const isOpen = async () => {
+    const members = await listAdmittedByMember();
+    for (const login of members.flat()) admitted.add(login);
+    return members.every((one) => one.includes("report:Report-2"));
+  };
+  await waitUntil("both members to admit the current password", isOpen, LIMIT_MS);
+  expect(admitted).not.toContain("report:Report-1");
+}, 600_000);
+
+test("a replica cluster that is promoted before it has caught up admits clients only when root allows it", async () => {
+  const { sites, listAdmittedByMember } = await startReplicaCluster(1);
+  const epoch = (await sites.waitForStatus("b", () => true)).epoch + 1;
+  const promote = () => sites.createSiteClient("b").order({ do: WRITER_ACTION.forcePromotion, epoch });
+  await sites.waitForStatus("b", ({ phase }) => phase === SITE_PHASE.writer, promote);
+  expect(await listAdmittedByMember()).toEqual([[]]);
+  const { username: user, password } = TEST_MYSQL_ACCOUNTS.root;
+  const root = await openConnection({
+    ...getAgentLogin((await sites.leader("b")).directory),
+    user,
+    password,
+  });
+  await runAndClose(root, ["DELETE FROM porpoise.account WHERE name = 'copied accounts'"]);
+  await expect
+    .poll(async () => (await listAdmittedByMember()).flat(), { timeout: 30_000 })
+    .toContain("report:Report-1");
+}, 600_000);

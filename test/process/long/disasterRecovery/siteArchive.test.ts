@@ -15,6 +15,7 @@ import {
   type BackupJobProcess,
 } from "../../../kit/backup/backupJob";
 import { LoopbackCluster, LOOPBACK_PORTS, type LoopbackInstance } from "../../../kit/process/cluster";
+import { acceptsLogin } from "../../../kit/process/mountedLogins";
 import { RELAXED_FAILOVER_TIMING } from "../../../kit/process/options";
 import { startLinkBetweenClusters } from "../../../kit/process/siteLink";
 import { waitUntil } from "../../../kit/waits";
@@ -30,6 +31,7 @@ let link: BackupJobProcess;
 let isPrimaryReachable = true;
 const cleanups: (() => unknown)[] = [];
 let restartLink: () => void;
+let waitUntilArchived: () => Promise<unknown>;
 
 const leader = (): Promise<LoopbackInstance> => follower.waitForPrimary({ limitMs: SITE_WAIT_TIMEOUT_MS });
 const SUM = "SELECT COUNT(*) n, SUM(CRC32(body)) sum FROM app.notes";
@@ -62,6 +64,7 @@ beforeAll(async () => {
     "the event to be recorded",
     async () => (await writer.sql("SELECT 1 FROM porpoise.event")).length > 0,
   );
+  await writer.sql("CREATE USER dropped IDENTIFIED BY 'first', changed IDENTIFIED BY 'first'");
   const endpoint = { host: writer.host, port: LOOPBACK_PORTS.mysql };
   const localService = await LoopbackService.open(async () => endpoint);
   const remoteService = await LoopbackService.open(async () => (isPrimaryReachable ? endpoint : undefined));
@@ -71,6 +74,7 @@ beforeAll(async () => {
   writeFileSync(key, "ab".repeat(32));
   const archive = startClusterArchiver(sourceCluster, localService, { key });
   cleanups.push(() => archive.kill());
+  waitUntilArchived = () => archive.waitForTransactionsOf(writer);
   const store = { kind: "directory", path: join(directory, "store") } as const;
   const clients = await resolveMysqlClientCommands();
   const dump = prepareBackupJobConfig(sourceCluster, writer, { store, uid: "dump0000", clients });
@@ -116,6 +120,42 @@ beforeAll(async () => {
 afterAll(async () => {
   for (const end of cleanups.reverse()) await end();
 });
+
+const LOGINS = [
+  ["dropped", "first"],
+  ["changed", "first"],
+  ["changed", "second"],
+] as const;
+
+async function listAdmitted({ instances: [member] }: LoopbackCluster): Promise<string[]> {
+  const accepted = await Promise.all(LOGINS.map(([user, password]) => acceptsLogin(member, user, password)));
+  return LOGINS.filter((_, at) => accepted[at]).map((login) => login.join(":"));
+}
+
+test("a new standby admits no login of its dump until it has reached the end of the archive", async () => {
+  await writer.sql("DROP USER dropped");
+  await writer.sql("ALTER USER changed IDENTIFIED BY 'second'");
+  await waitUntilArchived();
+  const primary = await leader();
+  expect(await listAdmitted(follower)).toEqual([]);
+  await primary.kill();
+  await primary.start();
+  await leader();
+  isPrimaryReachable = false;
+  restartLink();
+  let admitted: string[] = [];
+  await waitUntil("a login", async () => (admitted = await listAdmitted(follower)).length > 0, 60_000);
+  expect(admitted).toEqual(["changed:second"]);
+
+  // The standby keeps serving without its source, also after a restart.
+  link.child.kill("SIGKILL");
+  await link.exit;
+  await primary.kill();
+  await primary.start();
+  await leader();
+  expect(await listAdmitted(follower)).toEqual(["changed:second"]);
+  isPrimaryReachable = true;
+}, 300_000);
 
 test("a standby reads purged transactions from the archive and the rest from the primary", async () => {
   await insertNote(100);
