@@ -15,7 +15,8 @@ import {
 import { LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { waitUntil } from "../../../kit/waits";
 import { readKeyringSealingKeyId } from "../../../kit/backup/keyringStatus";
-import { findFilesContainingText } from "../../../kit/backup/plainTextSearch";
+import { findFilesContainingText, PlainTextWatcher } from "../../../kit/backup/plainTextSearch";
+import { runAsApplication } from "../../../kit/loopback/sessions";
 import { initialiseCluster, startRelaxedCluster } from "../../../kit/loopback/steps";
 import { takeTestBackup } from "../../../kit/backup/jobAssertions";
 
@@ -67,6 +68,31 @@ test("no file on an encrypted data volume contains plain text", async () => {
       "SELECT COUNT(*) n FROM information_schema.innodb_tablespaces WHERE encryption = 'N' AND name NOT IN ('innodb_system', 'innodb_temporary')",
     );
     expect(row?.["n"]).toBe(0);
+  }
+});
+
+test("a read replica stores no plain text while it joins, replicates and runs a report", async () => {
+  const primary = await cluster.waitForPrimary();
+  const replica = await cluster.add({ role: "learner" });
+  const watcher = new PlainTextWatcher(TEXT);
+  watcher.watch(replica.directory);
+  try {
+    await cluster.waitForPrimary({ ready: 4, limitMs: LONG_MS });
+    await primary.sql("UPDATE app.notes SET note = CONCAT(note, '?')");
+    await waitUntil(
+      "the update on the read replica",
+      async () => (await replica.sql("SELECT 1 FROM app.notes WHERE note LIKE '%?'")).length === 200,
+    );
+    const pairs = "SELECT a.id * 200 + b.id id, CONCAT(a.note, b.note) note FROM notes a, notes b";
+    await runAsApplication(
+      replica,
+      `${pairs} ORDER BY 2 LIMIT 39000, 1`,
+      `CREATE TEMPORARY TABLE report (id INT PRIMARY KEY) ${pairs}`,
+    );
+  } finally {
+    expect.soft(await watcher.close()).toEqual([]);
+    await cluster.removeFromIntent([replica.name]);
+    await cluster.drop(replica);
   }
 });
 
