@@ -209,6 +209,7 @@ async function initialiseDataDirectory(server: MysqldServer): Promise<void> {
   const initFile = join(runDirectory, "first-boot.sql");
   await rm(temporary, { recursive: true, force: true });
   await mkdir(temporary, { recursive: true, mode: 0o750 });
+  await removeTemporaryTablespaces(server.options.encryption?.temporary?.directory);
   await mkdir(dirname(initFile), { recursive: true });
   await writeFile(initFile, buildFirstBootScript(await server.options.secrets()), { mode: 0o600 });
   const next = server.nextExit();
@@ -224,6 +225,13 @@ async function initialiseDataDirectory(server: MysqldServer): Promise<void> {
   await rm(join(temporary, "auto.cnf"), { force: true });
   await rename(temporary, datadir); // Replaces an empty directory.
   await fsyncPath(dirname(datadir)); // This must be durable before the saved state says that data exists.
+}
+
+/** An encrypted member keeps them outside its data directory, and `--initialize` fails on those of a killed mysqld. */
+async function removeTemporaryTablespaces(directory: string | undefined): Promise<void> {
+  if (directory === undefined) return;
+  for (const name of await listDirectory(directory))
+    if (name === "ibtmp1" || name.endsWith(".ibt")) await rm(join(directory, name), { force: true });
 }
 
 /** Reads the server UUID from disk, so mysqld need not be running. */

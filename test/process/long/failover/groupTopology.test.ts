@@ -1,12 +1,20 @@
 /** Tests `topology: group` with three real members. `MYSQL=8.4` selects that series. */
 import { join } from "node:path";
-import { expect } from "vitest";
+import { expect, onTestFinished } from "vitest";
 import { SESSION_IDLE_TIMEOUT_MS } from "../../../../agent/mysqld/connections/ownConnections";
 import { LOOPBACK_PORTS, type LoopbackCluster, type LoopbackInstance } from "../../../kit/process/cluster";
 import { prepareMysqlPackage } from "../../../kit/process/mysqlPackage";
 import { sleep, waitUntil } from "../../../kit/waits";
 import { GROUP_TEST_CONFIG, startGroupCluster, testInNamespace } from "../../../kit/process/groupCluster";
-import { findFilesContainingText } from "../../../kit/backup/plainTextSearch";
+import {
+  buildJobEncryptionConfig,
+  getDirectoryStore,
+  prepareRestoreJobConfig,
+  startBackupJobProcess,
+} from "../../../kit/backup/backupJob";
+import { InPlaceRestoreDriver } from "../../../kit/backup/inPlaceRestoreDriver";
+import { expectJobSuccess, takeTestBackup } from "../../../kit/backup/jobAssertions";
+import { findFilesContainingText, PlainTextWatcher } from "../../../kit/backup/plainTextSearch";
 import { ReconnectingWriters } from "../../../kit/clients/reconnectingWriters";
 import { runAsApplication } from "../../../kit/loopback/sessions";
 
@@ -142,6 +150,72 @@ testInNamespace("an encrypted group survives a lost primary, a clone and a total
   await expectEncrypted(3);
   for (const one of cluster.instances) expect((await one.status()).keyring).toMatchObject({ rotation });
 });
+
+/** Watches every member's volume, and its memory-backed directory, which shows that the search finds such files. */
+async function expectPlainFilesOnlyInMemory(
+  cluster: LoopbackCluster,
+  work: () => Promise<void>,
+): Promise<void> {
+  const watcher = new PlainTextWatcher(MARKER);
+  onTestFinished(async () => void (await watcher.close()));
+  for (const one of cluster.instances) {
+    watcher.watch(join(one.directory, "data"));
+    watcher.watch(one.temporaryDirectory);
+  }
+  await work();
+  const files = await watcher.close();
+  const isInMemory = (file: string) =>
+    cluster.instances.some((one) => file.startsWith(one.temporaryDirectory));
+  expect(files.filter((file) => !isInMemory(file))).toEqual([]);
+  expect(files).not.toEqual([]);
+}
+
+testInNamespace(
+  "an encrypted group sorts in memory, and a restore returns its rows to every member",
+  async () => {
+    const { cluster, primary } = await startGroupCluster({ encryptionKey: "a key that is long enough" });
+    await runAsApplication(primary, CREATE_NOTES);
+    await expectPlainFilesOnlyInMemory(cluster, async () => {
+      await runAsApplication(
+        primary,
+        `INSERT INTO notes (body) VALUES (RPAD('${MARKER}', 600, 'x'))`,
+        ...Array.from({ length: 13 }, () => "INSERT INTO notes (body) SELECT CONCAT(body, id) FROM notes"),
+        "ALTER TABLE notes ADD KEY (body(700))",
+      );
+      await expectOnAllMembers(
+        cluster,
+        "SELECT COUNT(*) FROM information_schema.statistics WHERE table_name = 'notes'",
+        2,
+      );
+      for (const one of cluster.instances)
+        await runAsApplication(
+          one,
+          "SELECT body FROM notes ORDER BY body LIMIT 8000, 1",
+          "CREATE TEMPORARY TABLE copy (id INT PRIMARY KEY, body TEXT) SELECT * FROM notes",
+        );
+    });
+
+    const checksum = "SELECT SUM(CRC32(CONCAT(id, body))) FROM app.notes";
+    const backedUp = Number((await primary.sql(`SELECT (${checksum}) v`))[0]?.["v"]);
+    const path = await takeTestBackup(cluster, primary, {
+      encryption: buildJobEncryptionConfig(cluster, "backup"),
+    });
+    await runAsApplication(primary, "DELETE FROM notes WHERE id < 100", INSERT_NOTE);
+    const restore = prepareRestoreJobConfig(cluster, {
+      store: getDirectoryStore(cluster),
+      path,
+      data: join(primary.directory, "data"),
+      beside: true,
+      encryption: buildJobEncryptionConfig(cluster, "beside"),
+    });
+    await expectJobSuccess(startBackupJobProcess(cluster.directory, "restore", restore));
+    await new InPlaceRestoreDriver(cluster, primary).swap("prepared");
+    await cluster.waitForPrimary({ limitMs: 180_000 });
+    await expectOnAllMembers(cluster, checksum, backedUp);
+    for (const one of cluster.instances)
+      expect(await findFilesContainingText(join(one.directory, "data"), MARKER)).toEqual([]);
+  },
+);
 
 const NEWEST = prepareMysqlPackage("9.7");
 
