@@ -446,7 +446,9 @@ test("the plan of a restored cluster says how to open its copied accounts", () =
   const next = buildShopCluster({ bootstrap: { restore: { backup: "nightly" } } });
   expect(listWarnings(next, undefined)).toEqual([
     "plan: shop is restored from backup nightly",
-    "plan: Copied accounts stay locked until you apply their MySQLUsers with spec.cluster: shop",
+    "plan: Copied accounts stay locked until you apply their MySQLUsers with spec.cluster: shop. If the originals still exist",
+    "… in the same namespace, keep them. Give each new MySQLUser another metadata.name, and set its spec.name to the",
+    "… account's name. It gets its own Secret",
     "plan: Accounts that were created in SQL are locked. Review each, then run ALTER USER ... ACCOUNT UNLOCK",
   ]);
 });

@@ -120,6 +120,7 @@ test("restore --into ends with the steps that open the copied accounts", async (
   };
   const { out } = await cli.runCommand("restore", "shop", "--into=again");
   expect(out).toContain("stay locked until you apply their MySQLUsers with spec.cluster: again.");
+  expect(out).toContain("another metadata.name, and set its spec.name to the account's name");
   expect(out).toContain("ALTER USER ... ACCOUNT UNLOCK");
 });
 
