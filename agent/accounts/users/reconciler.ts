@@ -65,7 +65,7 @@ export class DeclaredAccountsReconciler {
   private declaration: Declaration | undefined;
   private report: AccountsReport = { isComplete: false, users: [], databases: [] };
   private currentRun: Promise<void> | undefined;
-  /** The digest of each resource when it was last fully applied. Any later difference is a manual change. */
+  /** The digest of each fully applied resource, until its spec changes. A difference in MySQL is a manual change. */
   private readonly appliedDigests = new Map<string, string>();
   private readonly enforcePasswordLength: ReturnType<typeof createPasswordLengthEnforcer>;
   private readonly corrections = new Map<string, NonNullable<DeclaredObjectState["corrected"]>>();
@@ -180,6 +180,7 @@ export class DeclaredAccountsReconciler {
       const busy = new Set(this.changingDatabases);
       const drift = await detectAccountDrift(this.server, session, declaration.desired);
       if (!isWanted()) return;
+      this.forgetChangedSpecs(drift);
       const changed = drift.orderedPlans.filter(({ changes }) => changes.length > 0);
       const changedDigests = new Map(changed.map(({ key }) => [key, drift.digests.get(key)]));
       this.failures.retain(changedDigests);
@@ -239,6 +240,12 @@ export class DeclaredAccountsReconciler {
       users: users.flatMap(state),
       databases: databases.flatMap(state),
     };
+  }
+
+  /** A spec that is only partly applied changes MySQL too, so a return to the earlier spec is not drift. */
+  private forgetChangedSpecs({ digests }: AccountDrift): void {
+    for (const [key, digest] of this.appliedDigests)
+      if (digests.get(key) !== digest) this.appliedDigests.delete(key);
   }
 
   /** Records drift in a resource that was fully applied and has not changed since. */
