@@ -212,7 +212,7 @@ test.each<{ title: string; before: Spec; after: Spec; expected: string[] }>([
     before: { ...grant("*.*", "PROCESS", "BACKUP_ADMIN"), hosts: ["%", "10.1.%"], roles: ["reader"] },
     after: grant("*.*", "PROCESS"),
     expected: [
-      "plan: delete: account shop-api@10.1.% in MySQL",
+      "plan: delete: account shop-api@10.1.% in MySQL, unless it is the definer of a view or stored program",
       "plan: revoke: BACKUP_ADMIN on *.*",
       "plan: revoke: role reader",
     ],
@@ -221,7 +221,9 @@ test.each<{ title: string; before: Spec; after: Spec; expected: string[] }>([
     title: "setting ensure: absent",
     before: grant("shop.*", "SELECT"),
     after: { ensure: "absent" },
-    expected: ["plan: delete: account shop-api@% in MySQL"],
+    expected: [
+      "plan: delete: account shop-api@% in MySQL, unless it is the definer of a view or stored program",
+    ],
   },
 ])("the plan lists the access that is lost by $title", async ({ before, after, expected }) => {
   expect(await admit(user(after), { previous: user(before) })).toEqual(expected);
@@ -234,14 +236,25 @@ test("deleting a failed MySQLUser drops only the accounts that it created", asyn
   ]);
   const half = { ...user({ hosts: ["%", "10.1.%"] }), status: { phase: "Failed", hosts: ["%"] } };
   expect(await getDeletionMessages(userAdmission, half)).toEqual([
-    "plan: delete: account shop-api@% in MySQL",
+    "plan: delete: account shop-api@% in MySQL, unless it is the definer of a view or stored program",
   ]);
 });
+
+test.each<Spec>([{}, { deletionPolicy: "lock" }])(
+  "deleting a replica cluster's MySQLUser with %j leaves the account to the source",
+  async (spec) => {
+    const status = { phase: "Ready", hosts: ["%"], replicatedFrom: "retail/west" };
+    const replicated = { ...user(spec), status };
+    expect(await getDeletionMessages(userAdmission, replicated)).toEqual([
+      "plan: delete: only this resource, as long as the cluster is a replica; its source manages account shop-api",
+    ]);
+  },
+);
 
 test("reports whether a deletion drops the accounts", async () => {
   const two = { name: "api", hosts: ["10.1.%", "10.2.%"] };
   expect(await getDeletionMessages(userAdmission, user(two))).toEqual([
-    "plan: delete: account api@10.1.%, api@10.2.% in MySQL",
+    "plan: delete: account api@10.1.%, api@10.2.% in MySQL, unless it is the definer of a view or stored program",
   ]);
   expect(await getDeletionMessages(userAdmission, user({ deletionPolicy: "retain" }))).toEqual([
     "plan: delete: only this resource; MySQL keeps shop-api@%",

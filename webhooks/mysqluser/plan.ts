@@ -17,16 +17,28 @@ export function describeUserChange({
   const lost = listRevokedPrivileges(listGrants(previous.spec), listGrants(next.spec));
   return [
     ...(next.spec.locked && !previous.spec.locked ? [describeLock(next)] : []),
-    ...(hosts.length > 0 ? [`delete: account ${hosts.join(", ")} in MySQL`] : []),
+    ...(hosts.length > 0 ? [describeDrop(hosts)] : []),
     ...lost.map(({ grantScope, names }) => `revoke: ${names.join(", ")} on ${grantScope}`),
     ...(roles.length > 0 ? [`revoke: role ${roles.join(", ")}`] : []),
   ].map((text) => createPlanEntry([], text));
 }
 
+/** Only MySQL knows whether an account is a definer, which the agent keeps (docs/adr/0117). */
+const describeDrop = (accounts: readonly string[]): string =>
+  `delete: account ${accounts.join(", ")} in MySQL, unless it is the definer of a view or stored program`;
+
 const describeLock = (user: MySQLUser): string =>
   `revoke: the logins and sessions of ${listUserAccounts(user).join(", ")}, by locking it`;
 
 export function describeUserDeletion(user: MySQLUser): ValidationProblem[] {
+  // The status can outlast a promotion, so the text states the condition.
+  if (user.status?.replicatedFrom !== undefined)
+    return [
+      createPlanEntry(
+        [],
+        `delete: only this resource, as long as the cluster is a replica; its source manages account ${getAccountName(user)}`,
+      ),
+    ];
   if (user.spec.deletionPolicy === "lock" && user.spec.ensure !== "absent")
     return [createPlanEntry([], describeLock(user))];
   if (user.spec.deletionPolicy !== "retain") return describeDroppedAccounts(user);
@@ -44,5 +56,5 @@ function describeDroppedAccounts(user: MySQLUser): ValidationProblem[] {
   const accounts = isKnown
     ? (status.hosts ?? []).map((host) => `${getAccountName(user)}@${host}`)
     : listUserAccounts(user);
-  return [createPlanEntry([], `delete: account ${accounts.join(", ")} in MySQL`)];
+  return [createPlanEntry([], describeDrop(accounts))];
 }
