@@ -11,7 +11,7 @@ import { getAccountName } from "../../../api/kinds/mysqluser";
 import { formatRfc3339 } from "../../../lib/kube/time";
 import type { ConditionFinding } from "../../core/reconciler/statusFacts";
 import { isUserResource, type AccountResource } from "./resources";
-import type { UserSecretsResult } from "./secrets";
+import type { SecretProblem, UserSecretsResult } from "./secrets";
 import type { AccountApiFailure } from "./apiFailure";
 
 export interface AccountReconcileOutcome {
@@ -64,6 +64,15 @@ export const buildApiFailureOutcome = (
 ): AccountReconcileOutcome => ({
   ...buildPendingOutcome(object, reason, message),
   ...(reason !== "Unreachable" && { isStuck: true }),
+});
+
+/** A Service that belongs to another application stays until the user deletes it. */
+export const buildSecretProblemOutcome = (
+  object: AccountResource,
+  { reason, message }: SecretProblem,
+): AccountReconcileOutcome => ({
+  ...buildPendingOutcome(object, reason, message),
+  ...(reason === "NameTaken" && { isStuck: true }),
 });
 
 export function buildOutcomeFromAgentState(

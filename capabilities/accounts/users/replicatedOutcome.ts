@@ -3,7 +3,12 @@ import { HEALTHY_REASON } from "../../../api/kinds/conditions";
 import { getDatabaseName } from "../../../api/kinds/mysqldatabase";
 import { getAccountName } from "../../../api/kinds/mysqluser";
 import { shouldExistInMysql } from "./desiredAccounts";
-import { buildApiFailureOutcome, buildPendingOutcome, type AccountReconcileOutcome } from "./outcome";
+import {
+  buildApiFailureOutcome,
+  buildPendingOutcome,
+  buildSecretProblemOutcome,
+  type AccountReconcileOutcome,
+} from "./outcome";
 import { findOutdatedGeneration } from "./outdatedSpec";
 import type { ReplicatedResource } from "./replicatedAccounts";
 import { isUserResource, type AccountResource } from "./resources";
@@ -66,7 +71,7 @@ function compareWithSource(
       `${subject} has another owner in ${source}. Declare it at both sites from one namespace or from namespaces that their clusters trust, or set spec.adopt: true.`,
     );
   const problem = findSecretProblem(login);
-  if (problem) return buildPendingOutcome(object, problem.reason, problem.message);
+  if (problem) return buildSecretProblemOutcome(object, problem);
   const differences = listDifferences(object, replicated, login && "record" in login ? login : undefined);
   return differences.length > 0
     ? differs(differences.join(" "))

@@ -17,6 +17,7 @@ import {
   buildAccountResourceStatus,
   buildApiFailureOutcome,
   buildPendingOutcome,
+  buildSecretProblemOutcome,
   describeBrokenObjects,
   describeKeptDefiners,
   describeWaitingGrants,
@@ -126,7 +127,7 @@ function readOutcomeFromReport(
   if (problem) {
     const { hosts, findings, compromisedAt } = observed ?? {};
     return {
-      ...buildPendingOutcome(object, problem.reason, problem.message),
+      ...buildSecretProblemOutcome(object, problem),
       hosts,
       findings,
       compromisedAt,

@@ -237,7 +237,7 @@ function describeWithheldHost(
     values["binlog-host"] === buildWithheldHost(service) ? ", or set spec.binlogAccess: direct" : "";
   return {
     reason: "NameTaken",
-    message: `Service ${namespace}/${service} does not belong to the cluster, so Secret ${secret} has a host that does not resolve in its place. Delete that Service${alternative}.`,
+    message: `Service ${namespace}/${service} does not belong to the cluster. To keep clients away from it, Secret ${secret} contains the placeholder ${buildWithheldHost(service)} instead of its address. Delete that Service${alternative}.`,
   };
 }
 

@@ -90,8 +90,11 @@ test.each(["before", "after"])(
       phase: "Pending",
       conditions: expect.arrayContaining([
         expect.objectContaining({
+          type: "Stalled",
+          status: "True",
           reason: "NameTaken",
-          message: expect.stringMatching(/^Service retail\/shop-binlog .*binlogAccess: direct\.$/),
+          message:
+            "Service retail/shop-binlog does not belong to the cluster. To keep clients away from it, Secret cdc-mysql contains the placeholder shop-binlog.name-taken.porpoise.invalid instead of its address. Delete that Service, or set spec.binlogAccess: direct.",
         }),
       ]),
     });
