@@ -74,11 +74,17 @@ export class SiteChannelManager {
 
   /** The lag is no evidence for this, because it is also zero before the first transaction has arrived. */
   private async admitCopiedAccounts(channel: SiteChannelState | undefined): Promise<void> {
-    const { server, firstSourceGtids } = this;
-    if (!channel || !firstSourceGtids || server.withdrawals.hasCopiedAccounts !== true) return;
-    if (!containsGtidSet(channel.executedGtids, firstSourceGtids)) return;
+    const { firstSourceGtids } = this;
+    if (channel && firstSourceGtids && containsGtidSet(channel.executedGtids, firstSourceGtids))
+      await this.markAccountsAsCurrent();
+  }
+
+  /** Ends the refusal of logins on a replica cluster that started from a backup. */
+  async markAccountsAsCurrent(): Promise<void> {
+    const { withdrawals } = this.server;
+    if (withdrawals.hasCopiedAccounts !== true) return;
     await this.session.query(MARK_ACCOUNTS_AS_CURRENT_SQL, QUERY_TIMEOUT_MS);
-    await server.withdrawals.checkCopiedAccounts();
+    await withdrawals.checkCopiedAccounts();
   }
 
   /** The earlier set is replaced if it has become unreachable, as after a failover at the source. */

@@ -19,6 +19,7 @@ import type { MysqldServer } from "../mysqld/server";
 import type { MysqlSession } from "../mysqld/connections/session";
 import { getReplicationAccount } from "../mysqld/sql";
 import { assertReplicasCanAcknowledge } from "../accounts/system/acknowledged";
+import { provisionLinkAccount } from "../accounts/system/systemAccounts";
 import { queryReplicationLink } from "./linkClient";
 import { parseSiteRow } from "./sql";
 import { findLatestSiteRowByKind, findLatestSiteRow, type WriterHistoryRow } from "./writer";
@@ -91,6 +92,8 @@ export class RemoteClusterMonitor {
   promotionRequestedUntil = 0;
   private nextPollAt = 0;
   private hasGrantedAccess = false;
+  /** The replication password from which the link account's password was last derived. */
+  private linkAccountSeed: string | undefined;
 
   constructor(private readonly server: MysqldServer) {}
 
@@ -128,6 +131,18 @@ export class RemoteClusterMonitor {
       await session.query(`GRANT SELECT ON porpoise.* TO ${user}@'%'`, QUERY_TIMEOUT_MS);
     }
     this.hasGrantedAccess = true;
+  }
+
+  /**
+   * The source reads a promotion request through this cluster's link account. Only a writable cluster provisions its
+   * accounts, so on a new replica cluster that account is missing, or is the source's and locked.
+   */
+  async ensureLinkAccount(): Promise<void> {
+    const secrets = await this.server.options.secrets();
+    const { password } = getReplicationAccount(secrets);
+    if (password === this.linkAccountSeed) return;
+    await provisionLinkAccount(this.server, secrets);
+    this.linkAccountSeed = password;
   }
 
   /**

@@ -270,12 +270,26 @@ export class SiteRoleManager {
       : advanceSitePhase(before, this.rows, server.clusterIds, server);
     if (phase.kind !== SITE_PHASE.rejoining) this.failback = undefined;
     const isNamed = isReplicaClusterPhase(before) && phase.kind === SITE_PHASE.writer;
-    if (isNamed || hasWritePauseExpired(phase, performance.now())) return this.allowWrites();
+    if (isNamed) return this.acceptWriterRole();
+    if (hasWritePauseExpired(phase, performance.now())) return this.allowWrites();
     // The phase changes afterwards, so that a failure to close is retried.
     if (phase.kind === SITE_PHASE.replica && isWritingOrPaused(before)) await this.blockWrites();
     this.phase = phase;
     await this.runPhase(phase);
-    if (server.sourceCluster?.isFar === true) await this.remoteCluster.grantReadAccess(this.session);
+    await this.admitRemoteLink(phase);
+  }
+
+  private async acceptWriterRole(): Promise<void> {
+    const latest = findLatestSiteRow(this.rows, this.server.clusterIds);
+    // A switchover's row follows every transaction of the source, and may arrive between two polls of the channel.
+    if (latest && latest.how === undefined) await this.channelManager.markAccountsAsCurrent();
+    await this.allowWrites();
+  }
+
+  private async admitRemoteLink({ kind }: SiteRolePhase): Promise<void> {
+    if (this.server.sourceCluster?.isFar !== true) return;
+    await this.remoteCluster.grantReadAccess(this.session);
+    if (kind === SITE_PHASE.replica) await this.remoteCluster.ensureLinkAccount();
   }
 
   /** Reopens mysqld after a promotion that disconnected the readers and was then abandoned. */

@@ -390,19 +390,36 @@ export function listSystemAccounts(
       ]),
       statements: () => buildAppAccountSql(app, { partialRevokes }),
     });
-  const link = deriveLinkLogin(getReplicationAccount(secrets).password);
-  wanted.push({
-    name: `system:${link.username}`,
-    content: link.password,
-    isInactive: !isLinkActive,
-    statements: () => buildLinkAccountStatements(link, isLinkActive),
-  });
+  wanted.push(buildLinkAccountItem(secrets, isLinkActive));
   // These exist from the first boot on, so no client waits for them.
   wanted.push(
     buildAgentAccountItem(getReplicationAccount(secrets), "%"),
     buildAgentAccountItem(system, "localhost"),
   );
   return wanted;
+}
+
+function buildLinkAccountItem(secrets: AccountSecrets, isActive: boolean): SystemItem {
+  const link = deriveLinkLogin(getReplicationAccount(secrets).password);
+  return {
+    name: `system:${link.username}`,
+    content: link.password,
+    isInactive: !isActive,
+    statements: () => buildLinkAccountStatements(link, isActive),
+  };
+}
+
+/**
+ * Provisions only the link account, for the leader of a replica cluster. Links do not forward these statements.
+ * @throws the server's error
+ */
+export async function provisionLinkAccount(server: MysqldServer, secrets: AccountSecrets): Promise<void> {
+  const session = server.session("provision");
+  const isActive = (await session.query(READ_ACTIVE_LINK_ACCOUNT, QUERY_TIMEOUT_MS)).length > 0;
+  const item = buildLinkAccountItem(secrets, isActive);
+  const digests = await session.query(buildAccountDigestsQuery(item), QUERY_TIMEOUT_MS);
+  if (!isActive || (await compareAccountDigests(digests, item)) !== "made")
+    await provisionItem(server, session, item);
 }
 
 const buildAgentAccountItem = (own: MysqlCredentials, host: string): SystemItem => ({

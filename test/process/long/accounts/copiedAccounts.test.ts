@@ -5,6 +5,7 @@ import { mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from "vitest";
 import type { MySQLUserSpec } from "../../../../api/kinds/mysqluser";
+import { deriveLinkLogin } from "../../../../api/mysql/linkAccount";
 import { SITE_PHASE, WRITER_ACTION } from "../../../../api/wire/site";
 import { startClusterArchiver } from "../../../kit/backup/archiveJob";
 import {
@@ -240,13 +241,13 @@ test.each([
 );
 
 /** Starts a replica cluster on the backup, without its link. */
-async function startReplicaCluster(members: number) {
+async function startReplicaCluster(members: number, { isFar = false } = {}) {
   const data = mkdtempSync(join(source.directory, "volume-"));
   const request = { store: getDirectoryStore(source), path: paths.backup, data, follows: true };
   await runJob("restore", prepareRestoreJobConfig(source, request));
   const sites = new TwoSiteHarness(COPY_SUBNET - 1);
   onTestFinished(() => sites.stopLink("b"));
-  const site = { ...sites.getSourceSettings("b"), clusterId: source.intent.clusterId, begins: true };
+  const site = { ...sites.getSourceSettings("b"), clusterId: source.intent.clusterId, begins: true, isFar };
   const clusterId = SITE_CLUSTER_IDS.b;
   const cluster = await startRelaxedCluster({
     subnet: COPY_SUBNET,
@@ -300,4 +301,20 @@ test("a replica cluster that is promoted before it has caught up admits clients 
   await expect
     .poll(async () => (await listAdmittedByMember()).flat(), { timeout: 30_000 })
     .toContain("report:Report-1");
+}, 600_000);
+
+// This test comes last, because it leaves the source read-only.
+test("a remote replica cluster admits its source's link at once, and clients after a planned promotion", async () => {
+  const { sites, listAdmittedByMember } = await startReplicaCluster(1, { isFar: true });
+  const { host } = await sites.leader("b");
+  const { username, password } = deriveLinkLogin(TEST_MYSQL_ACCOUNTS.system.password);
+  await expect
+    .poll(() => query(host, `${username}:${password}`, "SELECT COUNT(*) FROM porpoise.site"), {
+      timeout: 30_000,
+    })
+    .toBe(1);
+  expect(await listAdmittedByMember()).toEqual([[]]);
+  await sites.link("b");
+  await sites.switchOverTo("b");
+  expect((await listAdmittedByMember()).flat()).not.toEqual([]);
 }, 600_000);
