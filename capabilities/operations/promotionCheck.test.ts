@@ -1,5 +1,6 @@
 /** Tests promote with checkOnly through full reconciliations of retail/shop, a replica cluster of east/shop. */
 import { beforeEach, expect, test } from "vitest";
+import { LABEL } from "../../api/kinds/labels";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import type { AccountInventory } from "../../api/wire/accountsInspection";
 import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
@@ -27,7 +28,7 @@ function addUser(name: string, message?: string, metadata: object = {}): void {
   harness.kube.put({
     apiVersion: "porpoise.dev/v1",
     kind: "MySQLUser",
-    metadata: { name, namespace: "retail", generation: 1, ...metadata },
+    metadata: { name, namespace: "retail", generation: 1, labels: { [LABEL.cluster]: "shop" }, ...metadata },
     spec: { cluster: "shop", clusterNamespace: "retail" },
     status: { observedGeneration: 1, replicatedFrom: "east/shop", conditions },
   });
@@ -72,6 +73,13 @@ test("the check lists all problems together", async () => {
     "MySQLUser retail/api: The password differs.",
     expect.stringContaining("retail/edited has not been compared"),
   ]);
+});
+
+test("the check reports a user that a promotion would lock, and skips the cluster's own accounts", async () => {
+  const owner = { apiVersion: "porpoise.dev/v1", kind: "MySQLCluster", name: "shop", uid: "1" };
+  addUser("shop-exporter", "It has not arrived.", { ownerReferences: [owner] });
+  addUser("api", "A promotion would lock it.");
+  expect(await check()).toBe("Failed: Found 1 problem:\n- MySQLUser retail/api: A promotion would lock it.");
 });
 
 test("the check counts the problems that do not fit into the result", async () => {

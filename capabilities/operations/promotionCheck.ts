@@ -4,7 +4,6 @@
  */
 import { findSwitchoverDenial, formatQualifiedName } from "../../api/kinds/access";
 import { allowsNamespace } from "../../api/kinds/allowedNamespaces";
-import { LABEL } from "../../api/kinds/labels";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { MYSQLDATABASE_KIND, type MySQLDatabase } from "../../api/kinds/mysqldatabase";
 import { MYSQLUSER_KIND, type MySQLUser } from "../../api/kinds/mysqluser";
@@ -208,7 +207,8 @@ function listUndeclaredNotes({ inventory, resources }: CheckSituation): string[]
 
 function listResourceProblems({ kind, metadata, status = {} }: DeclaredResource): string[] {
   // The cluster's own accounts, such as the exporter's, are not used before the promotion.
-  if (metadata.labels?.[LABEL.cluster] !== undefined) return [];
+  // The cluster label does not identify them, because admission adds it to every resource.
+  if (metadata.ownerReferences?.some(({ apiVersion }) => apiVersion === API_VERSION)) return [];
   const name = `${kind} ${formatQualifiedName({ metadata })}`;
   const ready = status.conditions?.find(({ type }) => type === "Ready");
   const isCurrent = status.observedGeneration === metadata.generation;
