@@ -2,9 +2,11 @@
 import { beforeEach, expect, test } from "vitest";
 import { LABEL } from "../../api/kinds/labels";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
+import { hashMysqlPassword } from "../../api/mysql/passwordHash";
 import type { AccountInventory } from "../../api/wire/accountsInspection";
 import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
 import { addRemoteCluster } from "../../test/kit/controller/remoteSites";
+import { decodeSecretValue, readSecret } from "../core/cluster/secrets/secrets";
 
 let harness: OperationTestHarness;
 
@@ -80,6 +82,17 @@ test("the check reports a user that a promotion would lock, and skips the cluste
   addUser("shop-exporter", "It has not arrived.", { ownerReferences: [owner] });
   addUser("api", "A promotion would lock it.");
   expect(await check()).toBe("Failed: Found 1 problem:\n- MySQLUser retail/api: A promotion would lock it.");
+});
+
+test("the check judges the stored Secrets, not the outdated ones in the pod", async () => {
+  const password = decodeSecretValue(await readSecret(harness.kube, "retail", "shop-app"), "password");
+  reportInventory({ rejectedSecrets: ["app"] });
+  const logins = (["app", "root"] as const).map((secret) => ({
+    secret,
+    hashes: [hashMysqlPassword(password)],
+  }));
+  harness.agents.inspection = { ...harness.agents.inspection!, logins };
+  expect(await check()).toMatch(/^Failed: Found 1 problem:\n- MySQL rejects the login in Secret shop-root/);
 });
 
 test("the check counts the problems that do not fit into the result", async () => {

@@ -9,13 +9,16 @@ import { MYSQLDATABASE_KIND, type MySQLDatabase } from "../../api/kinds/mysqldat
 import { MYSQLUSER_KIND, type MySQLUser } from "../../api/kinds/mysqluser";
 import { API_VERSION, resourceNames } from "../../api/kinds/names";
 import { getClusterNamespace } from "../../api/kinds/object";
+import { matchesPasswordHash } from "../../api/mysql/passwordHash";
 import { compareSeries } from "../../api/mysql/versions";
 import { wouldDecryptRows } from "../../api/plan/encryption";
 import { getRunningSeries } from "../../api/plan/upgradeOrder";
 import type { AccountInventory } from "../../api/wire/accountsInspection";
+import { BUILT_IN_SECRET } from "../../api/wire/users";
 import { getErrorMessage } from "../../utils/errorMessage";
 import { formatCount } from "../../utils/formatCount";
 import type { KubeObject } from "../../lib/kube/objects";
+import { decodeSecretValue, readSecret } from "../core/cluster/secrets/secrets";
 import type { ReconcileContext } from "../core/reconciler/context";
 import { describeNewerSource, getSourceSeries } from "../core/lookups/siteAdvice";
 import { buildClusterRef, parseNamespacedClusterName } from "../core/lookups/siteClients";
@@ -135,13 +138,38 @@ async function readInventory(
   const agent = findAgentEndpoint(context, members.leader?.name);
   if (!agent) return "this cluster has no primary";
   try {
-    const request = { clusterId: context.clusterId, users: [], databases: [], withInventory: true } as const;
-    const { inventory } = await context.agents.inspectAccounts(...agent, request);
-    return inventory ?? "the primary did not list them";
+    const stored = await readStoredLogins(context);
+    const { inventory, logins } = await context.agents.inspectAccounts(...agent, {
+      clusterId: context.clusterId,
+      users: [],
+      databases: [],
+      withInventory: true,
+      logins: stored.map(({ secret, name }) => ({ secret, name })),
+    });
+    if (!inventory) return "the primary did not list them";
+    // The agent judges the mounted Secrets, which the kubelet may update a minute after a change.
+    const rejectedSecrets = stored.flatMap(({ secret, password }) => {
+      const hashes = logins?.find((one) => one.secret === secret)?.hashes;
+      const isRejected = hashes
+        ? !hashes.some((hash) => matchesPasswordHash(hash, password))
+        : inventory.rejectedSecrets.includes(secret);
+      return isRejected ? [secret] : [];
+    });
+    return { ...inventory, rejectedSecrets };
   } catch (error) {
     return getErrorMessage(error);
   }
 }
+
+/** Agents trim the values that they read. */
+const readStoredLogins = ({ kube, name, namespace }: ReconcileContext) =>
+  Promise.all(
+    BUILT_IN_SECRET.options.map(async (secret) => {
+      const stored = await readSecret(kube, namespace, resourceNames[`${secret}Secret`](name));
+      const read = (key: string): string => decodeSecretValue(stored, key).trim();
+      return { secret, name: read("username"), password: read("password") };
+    }),
+  );
 
 /** A forced promotion does not need the source. */
 function listReplicationProblems({ cluster, operation, source }: CheckSituation): string[] {
