@@ -6,6 +6,7 @@ import { PLUGIN_COMMANDS } from "../commands";
 import { parseCommandLine } from "./commandLine";
 import { sanitiseForTerminal, formatTextTable } from "./output";
 import { moveCommandNameFirst } from "./commandLine";
+import { CliError } from "./errors";
 import { GLOBAL_FLAGS, type FlagDefinition } from "./flags";
 
 /** Each of kubectl's flags, with a valid value. */
@@ -82,6 +83,13 @@ describe("prints a one-line error and sets the exit code", () => {
     cli.api.list = () => Promise.reject(new KubeError(status, "list MySQLCluster", "first\n  second"));
     const { err, code } = await cli.runCommand("status");
     expect([err, code]).toEqual(["error: cannot list MySQLCluster: first; second\n", exit]);
+  });
+
+  test("with a report, whose items and notes keep their own lines", async () => {
+    const cli = new CliTestHarness();
+    const report = "Found 2 problems:\n- One.\n- Two.\nNote: three.";
+    cli.api.list = () => Promise.reject(new CliError(report));
+    expect((await cli.runCommand("status")).err).toBe(`error: ${report}\n`);
   });
 });
 

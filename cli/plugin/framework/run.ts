@@ -38,7 +38,11 @@ function reportError(error: unknown, host: CliHost): number {
   if (host.signal.aborted) return CLI_EXIT_CODES.interrupted;
   const { message, exitCode } = toCliError(error);
   const colourise = selectColouriser(host.err, host.environment);
-  createOutput(host).printNotice(`${colourise("bad", "error:")} ${message.replace(/\s*\n\s*/g, "; ")}`);
+  // The items and notes of a report keep their own lines.
+  const lines = message.split(/\n(?=- |Note: )/).map((line) => line.replace(/\s*\n\s*/g, "; "));
+  const output = createOutput(host);
+  for (const [index, line] of lines.entries())
+    output.printNotice(index === 0 ? `${colourise("bad", "error:")} ${line}` : line);
   return exitCode;
 }
 
