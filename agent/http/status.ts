@@ -59,7 +59,9 @@ export function buildMemberStatus(input: MemberStatusInput): MemberStatus {
     unwritableTables: snapshot.unwritableTables,
     peers: report.peers,
     ready: input.ready,
-    phase: input.clusterMismatch ?? `${report.phase}${describeCloneProgress(snapshot.clone)}`,
+    phase:
+      input.clusterMismatch ??
+      `${report.phase}${describeCloneProgress(snapshot.clone)}${describeLoginRefusal(snapshot)}`,
     crowd: snapshot.connectionLimitMessage,
     cause: report.cause,
     causeReason: report.cause === undefined ? undefined : (snapshot.startErrorReason ?? "Other"),
@@ -209,3 +211,8 @@ function lastFailover({ lastFailover }: MemberHistory): MemberStatus["lastFailov
     to: getInstanceName(to),
   };
 }
+
+const describeLoginRefusal = ({ hasCopiedAccounts }: Pick<MysqldSnapshot, "hasCopiedAccounts">): string =>
+  hasCopiedAccounts
+    ? "; refusing logins until the accounts of the backup have caught up with the source"
+    : "";

@@ -247,6 +247,7 @@ export abstract class ManagedMysqld implements MemberMysqld {
       ...(lastCrash && { lastCrash }),
       refusesWrites: openTerm === undefined ? undefined : this.server.openedReadOnly,
       needsAccountProvisioning: (this.writesTerm() !== undefined && !this.server.hasProvisioned) || undefined,
+      hasCopiedAccounts: this.server.withdrawals.hasCopiedAccounts || undefined,
       hasRootConflict: (openTerm !== undefined && this.server.hasRootConflict) || undefined,
       keyring: keyring && {
         ...keyring.state,

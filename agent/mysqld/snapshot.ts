@@ -73,6 +73,8 @@ export interface MysqldSnapshot {
   readonly replicaClusters?: MemberStatus["replicaClusters"];
   readonly needsAccountProvisioning?: true;
   readonly hasRootConflict?: true;
+  /** Logins are refused, because this replica cluster still has the accounts of a backup. */
+  readonly hasCopiedAccounts?: true;
   /** See MemberStatus. */
   readonly applierError?: string;
   readonly replication?: { readonly receiver: string; readonly applier: string; readonly error?: string };

@@ -329,6 +329,24 @@ test("a rejoined replica is not ready until it has caught up", () => {
   expect(isRaftMemberReady({ ...back, state: voter({ role: leader("open") }) })).toBe(true);
 });
 
+test("the phase says that a new replica cluster refuses logins", () => {
+  const state = voter({ role: leader("open") });
+  const input = { state, now: 1000, wallClockMs: 1_800_000_000_000, gateOpen: true, snapshot: {} };
+  const { phase } = buildMemberStatus({
+    member: summariseRaftMember(state),
+    report: buildRaftStatusReport(input),
+    ready: true,
+    snapshot: { hasCopiedAccounts: true },
+    instance: "shop-0",
+    agentVersion: "1",
+    history: EMPTY_MEMBER_HISTORY,
+    pid: 1,
+    rssBytes: 2,
+    certificatesDigest: "",
+  });
+  expect(phase).toMatch(/^\w.*; refusing logins until/);
+});
+
 test("only the leader reports the number of responsive voters", () => {
   const peer = (id: string, lastReplyAt: number): PeerProgress =>
     samplePeer(id, { lastReplyAt, receivingTerm: 3 });
