@@ -73,6 +73,9 @@ export async function checkAuditAndLimits(
   await cluster.putIntent({ logs, onlineConfig, sessionLimits });
 }
 
+/** Logins take turns, because the gateway closes the oldest of too many unfinished ones. */
+let lastLogin: Promise<unknown> = Promise.resolve();
+
 async function checkRoute(
   shared: SharedCluster,
   { user, password }: UserWithPassword,
@@ -83,7 +86,10 @@ async function checkRoute(
   const { account, isRequired } = judgeLogin(user, login, route);
   if (!account || !isRequired) return [];
   const subject = `${user.name} through the ${route.name}`;
-  const client = await tryLogin(route, { ...login, user: user.name, password }, shared.certificate);
+  const credentials = { ...login, user: user.name, password };
+  const attempt = lastLogin.then(() => tryLogin(route, credentials, shared.certificate));
+  lastLogin = attempt;
+  const client = await attempt;
   if (typeof client === "string") return [`${subject} cannot log in: ${client}`];
   const isExempt = exempt.has(user.name);
   const marker = `${user.name}_through_${route.name}`;
