@@ -1,13 +1,13 @@
 /** Checks that an account keeps its audit and its session limits on every route, and its hosts when it is forwarded. */
 import { readFile } from "node:fs/promises";
 import { waitFor } from "../kit/waits";
-import { applyResource, findResource } from "./admission";
-import { runQuery, tryLogin } from "./client";
+import { applyOrThrow, applyResource, deleteResource, findResource } from "./admission";
+import { runQuery, tryLogin, type Credentials } from "./client";
 import type { History } from "./history";
 import { logIn } from "./model/expectations";
 import { judgeLogin } from "./model/routes";
 import type { User } from "./model/state";
-import { CLIENT_ADDRESSES } from "./model/steps";
+import { CLIENT_ADDRESSES, CLUSTER_NAMESPACE } from "./model/steps";
 import type { Route } from "./routes";
 import type { SharedCluster } from "./sharedCluster";
 
@@ -31,6 +31,10 @@ const buildLogin = (user: User, address: string) => ({
   password: user.passwords[0] ?? 0,
 });
 
+/** Few generated users can both stream the binary log and use the gateway, so this one always does. */
+const CONSUMER = { kind: "MySQLUser", namespace: CLUSTER_NAMESPACE, name: "consumer" } as const;
+const EXEMPTION = { limits: { exempt: true } };
+
 /** Audits all users and limits all statements for a moment, and runs a long statement on every route. */
 export async function checkAuditAndLimits(
   shared: SharedCluster,
@@ -38,23 +42,22 @@ export async function checkAuditAndLimits(
   forEach: ForEachHistory,
 ): Promise<void> {
   const { cluster, controller } = shared;
-  const exempt = new Set<string>();
+  await applyOrThrow(controller.kube, CONSUMER, { grants: [{ scope: "*.*", preset: "cdc" }], ...EXEMPTION });
+  const exempt = new Map<string, () => Promise<void>>();
   await forEach("exemptions", async (history) => {
     for (const { user } of history.listUsers().filter((_, at) => (history.seed + at) % 4 > 0)) {
       const id = { kind: "MySQLUser", namespace: user.namespace, name: user.name } as const;
       const spec = findResource(controller.kube, id)?.spec;
       // Admission does not let a tenant exempt itself.
-      if (spec && !(await applyResource(controller.kube, id, { ...spec, limits: { exempt: true } })))
-        exempt.add(user.name);
+      if (spec && !(await applyResource(controller.kube, id, { ...spec, ...EXEMPTION })))
+        exempt.set(user.name, () => applyOrThrow(controller.kube, id, spec));
     }
     await history.check();
   });
   const { logs, onlineConfig, sessionLimits } = cluster.intent;
+  const names = histories.flatMap((one) => one.listUsers().map(({ user }) => user.name));
   await cluster.putIntent({
-    logs: {
-      audit: true,
-      auditUsers: histories.flatMap((one) => one.listUsers().map(({ user }) => user.name)),
-    },
+    logs: { audit: true, auditUsers: [CONSUMER.name, ...names] },
     onlineConfig: { ...onlineConfig, general_log: "ON" },
     sessionLimits: { ...sessionLimits, statementTime: STATEMENT_LIMIT_SECONDS },
   });
@@ -63,14 +66,35 @@ export async function checkAuditAndLimits(
       await (await member.connect()).end();
       return (await readFile(member.logFile, "utf8")).includes(AUDIT_ENTRY) ? { value: true } : "no entry";
     });
-  await forEach("audit and limits", async (history) => {
-    const checks = history
-      .listUsers()
-      .flatMap((one) => shared.routes.all.map((route) => checkRoute(shared, one, route, exempt)));
-    const problems = (await Promise.all(checks)).flat();
-    if (problems.length > 0) throw new Error(problems.join("\n"));
-  });
+  await checkConsumer(shared);
+  await forEach("audit and limits", (history) =>
+    rejectProblems(
+      history.listUsers().flatMap(({ user, password }) => {
+        const login = buildLogin(user, CLIENT_ADDRESSES[1]);
+        const credentials = { ...login, user: user.name, password };
+        return shared.routes.all.flatMap((route) => {
+          const { account, isRequired } = judgeLogin(user, login, route);
+          return account && isRequired ? checkRoute(shared, credentials, route, exempt.has(user.name)) : [];
+        });
+      }),
+    ),
+  );
   await cluster.putIntent({ logs, onlineConfig, sessionLimits });
+  for (const revert of exempt.values()) await revert();
+  await deleteResource(controller.kube, CONSUMER);
+}
+
+async function rejectProblems(checks: readonly Promise<string[]>[]): Promise<void> {
+  const problems = (await Promise.all(checks)).flat();
+  if (problems.length > 0) throw new Error(problems.join("\n"));
+}
+
+async function checkConsumer(shared: SharedCluster): Promise<void> {
+  const { name: user } = CONSUMER;
+  await shared.controller.waitUntilReady("MySQLUser", user);
+  const { password = "" } = shared.controller.readSecret(`${user}-mysql`) ?? {};
+  const credentials = { user, password, address: CLIENT_ADDRESSES[1], transport: "ssl" } as const;
+  await rejectProblems(shared.routes.all.map((route) => checkRoute(shared, credentials, route, true)));
 }
 
 /** Logins take turns, because the gateway closes the oldest of too many unfinished ones. */
@@ -78,21 +102,16 @@ let lastLogin: Promise<unknown> = Promise.resolve();
 
 async function checkRoute(
   shared: SharedCluster,
-  { user, password }: UserWithPassword,
+  credentials: Credentials,
   route: Route,
-  exempt: ReadonlySet<string>,
+  isExempt: boolean,
 ): Promise<string[]> {
-  const login = buildLogin(user, CLIENT_ADDRESSES[1]);
-  const { account, isRequired } = judgeLogin(user, login, route);
-  if (!account || !isRequired) return [];
-  const subject = `${user.name} through the ${route.name}`;
-  const credentials = { ...login, user: user.name, password };
+  const subject = `${credentials.user} through the ${route.name}`;
   const attempt = lastLogin.then(() => tryLogin(route, credentials, shared.certificate));
   lastLogin = attempt;
   const client = await attempt;
   if (typeof client === "string") return [`${subject} cannot log in: ${client}`];
-  const isExempt = exempt.has(user.name);
-  const marker = `${user.name}_through_${route.name}`;
+  const marker = `${credentials.user}_through_${route.name}`;
   const seconds = isExempt ? SLEEP_SECONDS.exempt : SLEEP_SECONDS.limited;
   const wasCancelled = await runQuery(client.connection, `SELECT SLEEP(${seconds}) AS ${marker}`)
     .then(([row = {}]) => Number(row[marker]) === 1)
@@ -135,6 +154,5 @@ export async function checkForwardedLogins(
       return client.host === account?.host ? [] : [`${subject} is logged in with the host ${client.host}`];
     }),
   );
-  const problems = (await Promise.all(attempts)).flat();
-  if (problems.length > 0) throw new Error(problems.join("\n"));
+  await rejectProblems(attempts);
 }
