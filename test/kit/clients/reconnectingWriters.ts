@@ -2,7 +2,7 @@
  * Writers that each commit one row after another on their own connection and reconnect as soon as it closes.
  */
 import { connect as connectTcp, type Socket } from "node:net";
-import type { Connection } from "mysql2/promise";
+import type { Connection, ResultSetHeader } from "mysql2/promise";
 import { waitUntil } from "../waits";
 import { openConnection } from "../process/query";
 import { measureLongestGapMs } from "./outage";
@@ -34,20 +34,25 @@ const RECONNECT_DELAY_MS = 5;
 const MISROUTED_ERRORS = /READ_ONLY|OPTION_PREVENTS|OFFLINE_MODE/;
 
 export class ReconnectingWriters {
-  private readonly loop: WriteLoop<Connection>;
+  private readonly loop: WriteLoop<Connection, { readonly id: number }>;
 
   constructor(resolveEndpoint: () => Promise<ClientEndpoint>) {
     this.loop = new WriteLoop({
       writers: WRITERS,
       connect: async () =>
         openConnection({ ...(await resolveEndpoint()), ...APPLICATION_LOGIN, connectTimeout: 15_000 }),
-      write: (connection) => connection.query("INSERT INTO knocks VALUES ()").then(() => ({})),
+      write: (connection) =>
+        connection
+          .query<ResultSetHeader>("INSERT INTO knocks VALUES ()")
+          .then(([{ insertId }]) => ({ id: insertId })),
       getPauseMs(attempt) {
         if (attempt.outcome === "acknowledged") return THINK_MS;
         return attempt.stage === "connect" ? RECONNECT_DELAY_MS : 0;
       },
     });
   }
+
+  listAcknowledgedIds = (): number[] => this.loop.acknowledged.map(({ id }) => id);
 
   waitForFirstCommits = (): Promise<void> => this.waitForCommits(20);
 

@@ -72,7 +72,7 @@ export class SlowService {
   }
 }
 
-/** Expects commits before the primary Service has changed, and no read-only session. Returns the former primary. */
+/** Expects commits before the primary Service has changed, no read-only session and no lost row. Returns the former primary. */
 export async function expectWritesThroughSlowSwitchover(
   cluster: LoopbackCluster,
   service: SlowService,
@@ -86,12 +86,18 @@ export async function expectWritesThroughSlowSwitchover(
   await cluster.waitForPrimary({ above: term, ready: 1 });
   await writers.waitForCommits(20);
   const wasFrozen = service.isFrozen;
-  await cluster.waitForPrimary();
+  const primary = await cluster.waitForPrimary();
   await writers.waitForCommits(20);
   const report = await writers.stop();
   console.log(report);
   assert(wasFrozen, "the writers continued only after the Service had changed");
   assert.doesNotMatch(Object.keys(report.errors).join(), /READ_ONLY|OPTION_PREVENTS/);
+  const stored = new Set((await primary.sql("SELECT id FROM app.knocks")).map(({ id }) => Number(id)));
+  // A lost row's ID could have been given out again, so each stored row accounts for only one write.
+  assert.deepEqual(
+    writers.listAcknowledgedIds().filter((id) => !stored.delete(id)),
+    [],
+  );
   assert.deepEqual((await former.status()).pid, pid);
   return former;
 }

@@ -25,6 +25,7 @@ import { connectToEndpoint, identifyConnectedMember, identifyRoutedMember } from
 import { listProxyPortNames } from "../../../kit/proxy/clients";
 import { ReconnectingWriters, type ClientEndpoint } from "../../../kit/clients/reconnectingWriters";
 import {
+  expectNoStaleReadsThroughProxy,
   expectProxyClientsFailOver,
   waitForNextPrimary,
   waitForWritableCluster,
@@ -143,6 +144,12 @@ describe.runIf(PROXYSQL_BINARY_PATH !== undefined)("ProxySQL", () => {
       }
     },
     ROUNDS * PROXY_TEST_TIMEOUT_MS,
+  );
+
+  test(
+    "serves no stale rows on ports 3307 and 3308",
+    () => expectNoStaleReadsThroughProxy(cluster, pod.host),
+    PROXY_TEST_TIMEOUT_MS,
   );
 
   test(
