@@ -3,7 +3,8 @@
  * (writer.ts), so a leader failure at any point needs no repair.
  */
 import { SITE_PHASE, WRITER_ACTION, type DemotionNotice } from "../../api/wire/site";
-import { findPendingSiteDemotion, findLatestSiteRow, isWriterCluster, type WriterHistoryRow } from "./writer";
+import { findPendingSiteDemotion, isWriterCluster, type WriterHistoryRow } from "./writer";
+import { findLatestSiteRow } from "../mysqld/siteRows";
 
 export type SiteRolePhase =
   | { readonly kind: typeof SITE_PHASE.writer }

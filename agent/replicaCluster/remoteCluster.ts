@@ -21,8 +21,9 @@ import { getReplicationAccount } from "../mysqld/sql";
 import { assertReplicasCanAcknowledge } from "../accounts/system/acknowledged";
 import { provisionLinkAccount } from "../accounts/system/systemAccounts";
 import { queryReplicationLink } from "./linkClient";
-import { parseSiteRow } from "./sql";
-import { findLatestSiteRowByKind, findLatestSiteRow, type WriterHistoryRow } from "./writer";
+import { parseSiteRow } from "../mysqld/siteRows";
+import { findLatestSiteRowByKind, type WriterHistoryRow } from "./writer";
+import { findLatestSiteRow } from "../mysqld/siteRows";
 
 const QUERY_TIMEOUT_MS = 10_000;
 const POLL_INTERVAL_MS = 2_000;

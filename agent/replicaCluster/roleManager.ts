@@ -49,12 +49,12 @@ import {
   findPendingSiteDemotion,
   getHighestSiteEpoch,
   findLatestSiteRowByKind,
-  findLatestSiteRow,
   pickLatestDemotion,
   buildSiteSwitchoverRow,
   buildForcedPromotionRow,
   type WriterHistoryRow,
 } from "./writer";
+import { findLatestSiteRow } from "../mysqld/siteRows";
 
 const POLL_INTERVAL_MS = 1_000;
 const QUERY_TIMEOUT_MS = 10_000;

@@ -3,8 +3,9 @@ import { SITE_PHASE, parseDemotionLine, parseWriterEpochLine } from "../../api/w
 import type { MysqldServer } from "../mysqld/server";
 import { getMysqlErrorNumber, type MysqlSession } from "../mysqld/connections/session";
 import { deriveSitePhase } from "./phase";
-import { SELECT_SITE_ROWS_SQL, parseSiteRow } from "./sql";
-import { findLatestSiteRow, pickLatestDemotion, type WriterHistoryRow } from "./writer";
+import { SELECT_SITE_ROWS_SQL, parseSiteRow } from "../mysqld/siteRows";
+import { pickLatestDemotion, type WriterHistoryRow } from "./writer";
+import { findLatestSiteRow } from "../mysqld/siteRows";
 
 const NO_SUCH_TABLE = 1146;
 

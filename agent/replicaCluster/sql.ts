@@ -4,7 +4,6 @@ import { quoteQualifiedName, quoteString } from "../../api/mysql/quote";
 import { WRITER_CHANGE, type SourceClusterIntent } from "../../api/wire/site";
 import type { MysqlCredentials } from "../mysqld/options";
 import { toSourceDelaySeconds } from "../mysqld/sql";
-import type { SqlRow } from "../mysqld/connections/session";
 import type { WriterHistoryRow } from "./writer";
 
 /**
@@ -17,21 +16,6 @@ export const CREATE_SITE_TABLE_SQL =
 /** Returns one row if the table exists. */
 export const SITE_TABLE_EXISTS_SQL =
   "SELECT table_name name FROM information_schema.tables WHERE table_schema = 'porpoise' AND table_name = 'site'";
-
-export const SELECT_SITE_ROWS_SQL =
-  "SELECT epoch epoch, writer writer, former former, how how, gtids gtids, note note FROM porpoise.site";
-
-export const parseSiteRow = ({ epoch, writer, former, how, gtids, note }: SqlRow): WriterHistoryRow => ({
-  epoch: Number(epoch),
-  writer: String(writer),
-  former: String(former),
-  ...((how === WRITER_CHANGE.forcedPromotion || how === WRITER_CHANGE.rejoin) && {
-    how,
-    gtids: String(gtids),
-    note: String(note),
-  }),
-  ...(how === WRITER_CHANGE.switchover && gtids !== "" && { gtids: String(gtids) }),
-});
 
 export function buildInsertSiteRowSql({
   epoch,

@@ -7,10 +7,10 @@ import type { SiteRolePhase } from "./phase";
 import {
   findPendingSiteDemotion,
   findLatestSiteRowByKind,
-  findLatestSiteRow,
   findReplacementWriterCluster,
   type WriterHistoryRow,
 } from "./writer";
+import { findLatestSiteRow } from "../mysqld/siteRows";
 
 interface Clock {
   /** `now` is in monotonic milliseconds and `wallClockMs` in Unix milliseconds. */

@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import {
   findPendingSiteDemotion,
-  findLatestSiteRow,
   isWriterCluster,
   buildSiteSwitchoverRow,
   buildForcedPromotionRow,
   findReplacementWriterCluster,
   type WriterHistoryRow,
 } from "./writer";
+import { findLatestSiteRow } from "../mysqld/siteRows";
 
 const begun: WriterHistoryRow = { epoch: 0, writer: "a", former: "b" };
 const given: WriterHistoryRow = { epoch: 1, writer: "b", former: "a" };

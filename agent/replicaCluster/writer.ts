@@ -7,25 +7,9 @@
  */
 
 import { WRITER_CHANGE, type DemotionNotice, type WriterHistoryRow } from "../../api/wire/site";
+import { filterByCluster, findLatestSiteRow } from "../mysqld/siteRows";
 
 export type { WriterHistoryRow } from "../../api/wire/site";
-
-const filterByCluster = (
-  rows: readonly WriterHistoryRow[],
-  ids: readonly string[],
-): readonly WriterHistoryRow[] =>
-  rows.filter(({ writer, former }) => ids.includes(writer) || ids.includes(former));
-
-/** Returns the latest row about this cluster. `ids` are its current ID and those from before any recovery. */
-export function findLatestSiteRow(
-  rows: readonly WriterHistoryRow[],
-  ids: readonly string[],
-): WriterHistoryRow | undefined {
-  return filterByCluster(rows, ids).reduce<WriterHistoryRow | undefined>(
-    (last, row) => (last && last.epoch >= row.epoch ? last : row),
-    undefined,
-  );
-}
 
 export function isWriterCluster(rows: readonly WriterHistoryRow[], ids: readonly string[]): boolean {
   const last = findLatestSiteRow(rows, ids);

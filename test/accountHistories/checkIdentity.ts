@@ -11,12 +11,6 @@ import { CLIENT_ADDRESSES, CLUSTER_NAMESPACE } from "./model/steps";
 import type { Route } from "./routes";
 import type { SharedCluster } from "./sharedCluster";
 
-export interface UserWithPassword {
-  readonly user: User;
-  /** The text of its current password. */
-  readonly password: string;
-}
-
 type ForEachHistory = (what: string, work: (history: History) => Promise<void>) => Promise<void>;
 
 const STATEMENT_LIMIT_SECONDS = 1;

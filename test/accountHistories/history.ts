@@ -5,7 +5,6 @@ import { sleep, waitFor } from "../kit/waits";
 import { applyOrThrow, applyResource, deleteResource, findResource, type ResourceName } from "./admission";
 import { adoptDatabase, adoptUser, PASSWORD_BEFORE_ADOPTION } from "./adoption";
 import { UserAccessChecker, type Problem } from "./checkAccess";
-import type { UserWithPassword } from "./checkIdentity";
 import { checkContents, checkPhases, COMPROMISED, getReadyMessage, toResourceName } from "./checkResources";
 import type { ExpectedAccounts } from "./checkSecondSite";
 import { runQuery, tryLogin, type Client } from "./client";
@@ -37,6 +36,12 @@ import {
 import { applyEvent, applyStep, judgeUser } from "./model/transitions";
 import type { RestoredCopy } from "./restoredCopy";
 import type { SharedCluster } from "./sharedCluster";
+
+export interface UserWithPassword {
+  readonly user: User;
+  /** The text of its current password. */
+  readonly password: string;
+}
 
 export interface HistoryOptions {
   /** Withdrawn access must end this long after the change in MySQL. */

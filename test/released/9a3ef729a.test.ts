@@ -8,7 +8,7 @@ import type { ClusterIntent } from "../../api/wire/intent";
 import { bundlePodPrograms } from "../../scripts/images/bundle";
 import { createByteRateLimiter } from "../../workloads/job/rateLimiter";
 import { addFormerKeys } from "../../workloads/repository/archive/formerKeys";
-import { findBackupToRestore } from "../../workloads/repository/backups/storedBackupsChoice";
+import { findBackupToRestore } from "../../workloads/restore/chooseBackup";
 import { authenticateManifest, readBackupKeys } from "../../workloads/repository/catalog/backupKeys";
 import { openIndexedBackup } from "../../workloads/repository/transfer/indexedBackup";
 import { openBackupStore } from "../../workloads/store/open";

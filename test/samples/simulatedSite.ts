@@ -6,7 +6,7 @@ import type { MysqldServer } from "../../agent/mysqld/server";
 import type { SqlRow } from "../../agent/mysqld/connections/session";
 import { SiteRoleManager } from "../../agent/replicaCluster/roleManager";
 import { isReadOnlyBySiteRole } from "../../agent/replicaCluster/rows";
-import { parseSiteRow, SELECT_SITE_ROWS_SQL } from "../../agent/replicaCluster/sql";
+import { parseSiteRow, SELECT_SITE_ROWS_SQL } from "../../agent/mysqld/siteRows";
 import {
   parseWriterEpochLine,
   SITE_PHASE,

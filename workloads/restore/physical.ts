@@ -24,7 +24,7 @@ import {
   type StoredPhysicalBackup,
   assertBackupPartsStored,
 } from "../repository/backups/storedBackups";
-import { findBackupToRestore } from "../repository/backups/storedBackupsChoice";
+import { findBackupToRestore } from "./chooseBackup";
 import { buildJobMysqldConfig, readMysqldBinaryVersion, type JobMysqldConfig } from "../job/mysqld";
 import {
   commitRestoredDatadir,

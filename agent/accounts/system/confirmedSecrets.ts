@@ -11,8 +11,7 @@ import type { AccountSecrets } from "../../mysqld/options";
 import type { MysqldServer } from "../../mysqld/server";
 import { buildPasswordHashesQuery } from "../../mysqld/sql";
 import { ignoreMissingTable } from "../../mysqld/withdrawal/table";
-import { parseSiteRow, SELECT_SITE_ROWS_SQL } from "../../replicaCluster/sql";
-import { findLatestSiteRow } from "../../replicaCluster/writer";
+import { findLatestSiteRow, parseSiteRow, SELECT_SITE_ROWS_SQL } from "../../mysqld/siteRows";
 
 const QUERY_TIMEOUT_MS = 30_000;
 

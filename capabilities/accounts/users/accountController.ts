@@ -26,7 +26,8 @@ import { WorkQueue, type ReconcileResult } from "../../core/queue/queue";
 import { AccountResourceCache } from "./resourceCache";
 import { findBinlogAddress } from "./binlogAccess";
 import { getClientCertificateSecretName } from "./clientCertificate";
-import { hasClusterAccountSettings, ClusterAccountRegistry, type ClusterAccountContext } from "./reconciler";
+import { hasClusterAccountSettings, ClusterAccountRegistry } from "./reconciler";
+import type { ClusterAccountContext } from "./clusterContext";
 import {
   type SecretsAccess,
   getAccountResourceKey,

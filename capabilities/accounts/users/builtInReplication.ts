@@ -25,7 +25,7 @@ import { createPasswordGenerator } from "../connection/password";
 import { emitRotationEvent, patchSecretValues } from "./builtInPasswords";
 import { parsePasswordRecord, updatePasswordRecord, type PasswordRecord } from "./passwords";
 import { getPasswordOverlapMs } from "./policy";
-import type { LeaderAgentAccess } from "./reconciler";
+import type { LeaderAgentAccess } from "./clusterContext";
 import {
   compareReplicaPassword,
   isCurrentPassword,

@@ -21,7 +21,7 @@ import {
   recordPendingAccountDrops,
 } from "./pendingDrops";
 import { findResolvedAccountLocks, updatePendingAccountLocks } from "./pendingLocks";
-import type { ClusterAccountContext } from "./reconciler";
+import type { ClusterAccountContext } from "./clusterContext";
 import {
   formatAccountOwner,
   isLockedOnDeletion,

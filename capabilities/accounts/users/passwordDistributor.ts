@@ -7,7 +7,7 @@ import type { PasswordsResponse } from "../../../api/wire/passwords";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import type { AgentAddress, AgentClient } from "../../../lib/agentClient/client";
 import type { ControllerLogger } from "../../../lib/kube/log";
-import type { ClusterAccountContext } from "./reconciler";
+import type { ClusterAccountContext } from "./clusterContext";
 import type { UserSecretsResult } from "./secrets";
 
 export type AgentPasswordClient = Pick<AgentClient, "putPasswords">;

@@ -10,7 +10,8 @@ import { MYSQLDATABASE_KIND } from "../../../api/kinds/mysqldatabase";
 import { MYSQLUSER_KIND } from "../../../api/kinds/mysqluser";
 import { toObjectRef } from "../../../lib/kube/objects";
 import type { ReconcileResult } from "../../core/queue/queue";
-import { hasClusterAccountSettings, type ClusterAccountContext } from "./reconciler";
+import { hasClusterAccountSettings } from "./reconciler";
+import type { ClusterAccountContext } from "./clusterContext";
 import {
   syncAccountsWithAgent,
   sendAccountRemovals,

@@ -5,7 +5,7 @@
  */
 import { MAX_REPORTED_ITEMS, type AccountsReport } from "../../../api/wire/accountsReport";
 import { usesExternalCertificate } from "../../../api/plan/effectiveOptions";
-import type { PasswordPolicy, DesiredLogin, DesiredSecret, DesiredUser } from "../../../api/wire/users";
+import type { DesiredLogin } from "../../../api/wire/users";
 import { resourceNames } from "../../../api/kinds/names";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { isExternalSourceName, replicatesFromRemoteCluster } from "../../../api/kinds/externalSource";
@@ -13,11 +13,12 @@ import { deriveLoginKey } from "../../../api/mysql/linkAccount";
 import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
 import { getServiceMysqlPort } from "../../../api/plan/services";
 import { ACCOUNT_PERMISSIONS } from "./resources";
+import type { ClusterAccountContext } from "./clusterContext";
 import { buildPasswordPolicy } from "./policy";
 import { proxyNeedsPasswords } from "./proxyAccounts";
 import { rotateBuiltInPasswords } from "./builtInPasswords";
 import { RecreatedSecretTracker } from "./recreatedSecrets";
-import { listKeptDefiners, readPendingAccountDrops, type PendingAccountDrop } from "./pendingDrops";
+import { listKeptDefiners, readPendingAccountDrops } from "./pendingDrops";
 import { readPendingAccountLocks } from "./pendingLocks";
 import { summariseFindings } from "./outcome";
 import { withdrawCompromisedLogins } from "./builtInCompromise";
@@ -30,62 +31,14 @@ import {
 import { isPasswordInRecord } from "./passwords";
 import { describeOutdatedSecret } from "./replicaPassword";
 import { falseCondition } from "../../core/reconciler/statusFacts";
-import {
-  getAgentAddress,
-  type AgentAddress,
-  type AgentTlsCredentials,
-} from "../../../lib/agentClient/client";
-import { findSplitAddress, type SplitAddress } from "../connection/splitAddress";
+import { getAgentAddress } from "../../../lib/agentClient/client";
+import { findSplitAddress } from "../connection/splitAddress";
 import { readApplicationAddresses, type ApplicationAddresses } from "../../core/cluster/applicationHost";
 import { getClientCaBundle } from "../../core/cluster/secrets/clientCaBundle";
 import { getLeadershipKey } from "../../core/cluster/members/leadership";
 import type { Reconciler } from "../../core/reconciler/reconciler";
 import type { ReconcileContext } from "../../core/reconciler/context";
 import { isReplicaPhase } from "../../core/lookups/siteClients";
-
-export interface LeaderAgentAccess {
-  readonly name: string;
-  /** Changes with each election, which triggers an account reconcile. */
-  readonly leadership: string;
-  readonly address: AgentAddress;
-  readonly credentials: AgentTlsCredentials;
-  readonly clusterId: string;
-}
-
-export interface ClusterAccountContext {
-  /** Unset while no member accepts writes. */
-  readonly leader?: LeaderAgentAccess;
-  /** The agents of all members that run mysqld. */
-  readonly members?: readonly AgentAddress[];
-  /** The PEM CA bundle with which clients verify mysqld. */
-  readonly caBundle: string;
-  /** The host that applications connect to. */
-  readonly host: string;
-  readonly port: number;
-  /** Set if a proxy splits reads from writes. */
-  readonly splitAddress?: SplitAddress;
-  /** The Services whose names belong to something else. */
-  readonly takenServices?: readonly string[];
-  /** The policy for user-chosen passwords. */
-  readonly policy?: PasswordPolicy;
-  /** The built-in accounts whose passwords are being rotated. */
-  readonly logins?: readonly DesiredLogin[];
-  /** The built-in Secrets, if the cluster has or once had a second site. */
-  readonly secrets?: readonly DesiredSecret[];
-  /** Accounts to drop or lock, whose MySQLUsers no longer exist. */
-  readonly pendingDrops?: readonly PendingAccountDrop[];
-  readonly pendingLocks?: readonly DesiredUser[];
-  /** Set if the proxies check passwords. It changes whenever the app or root Secret does. */
-  readonly proxySecretVersions?: string;
-  /** MySQL Router may accept plain-text logins: it does so only with a user-supplied certificate. */
-  readonly behindRouter?: true;
-  /** Set while this is a replica cluster: the source, as in `status.replicaOf.source`. */
-  readonly source?: string;
-  /** The cluster that has consented to be this one's source, now or after a switchover. */
-  readonly peerCluster?: string;
-  /** Seals generated passwords for replica clusters. */
-  readonly loginKey?: string;
-}
 
 /** True if the cluster needs an account reconcile even without MySQLUsers or MySQLDatabases. */
 export const hasClusterAccountSettings = ({

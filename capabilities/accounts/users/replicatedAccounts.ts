@@ -22,7 +22,7 @@ import {
 } from "./counterparts";
 import { buildDesiredDatabase, buildDesiredUser } from "./desiredAccounts";
 import { planAccountHandover } from "./handover";
-import type { ClusterAccountContext } from "./reconciler";
+import type { ClusterAccountContext } from "./clusterContext";
 import type { ReplicatedLogin } from "./replicatedLogin";
 import { getAccountResourceKey, isDatabaseResource, isUserResource, type AccountResource } from "./resources";
 

@@ -6,7 +6,7 @@ import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { getAccountName } from "../../../api/kinds/mysqluser";
 import type { AgentClient } from "../../../lib/agentClient/client";
 import type { ControllerLogger } from "../../../lib/kube/log";
-import type { LeaderAgentAccess, ClusterAccountContext } from "./reconciler";
+import type { LeaderAgentAccess, ClusterAccountContext } from "./clusterContext";
 import {
   buildAccountsDocument,
   shouldExistInMysql,

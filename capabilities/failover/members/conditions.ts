@@ -23,6 +23,7 @@ import {
   listRestartingInstances,
 } from "../../core/status/plannedRestarts";
 import { describeInstanceStates } from "../../core/status/progress";
+import { describeStaleReads } from "../../core/status/staleReads";
 import { adviseAwaitingClones, adviseOnLag, adviseOnMissingPrimary } from "../../core/status/remedies";
 import { isClusterStarting, describeClusterStart } from "../../core/status/stopped";
 import { describeMemberErrors } from "./cause";
@@ -383,10 +384,4 @@ function buildAsyncCommitCondition({
       ? `Replication is asynchronous, so the most recent commits can be lost if ${leader.name} fails. Set spec.topology: raft to prevent this.`
       : `Commits remain asynchronous until enough replicas have caught up with ${leader.name}.`;
   return falseCondition("FaultTolerant", "LossyAsync", text);
-}
-
-export function describeStaleReads(statuses: readonly MemberStatus[]): string {
-  const names = statuses.filter(({ staleReaders }) => staleReaders === "moved").map(({ name }) => name);
-  if (names.length === 0) return "";
-  return ` Stale data keeps ${names.join(", ")} out of the read Services. To accept older data, raise spec.services.replicas.maxLag.`;
 }

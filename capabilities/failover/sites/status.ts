@@ -24,7 +24,7 @@ import {
   type ConditionFinding,
   type ClusterStatus,
 } from "../../core/reconciler/statusFacts";
-import { describeStaleReads } from "../members/conditions";
+import { describeStaleReads } from "../../core/status/staleReads";
 
 type ReplicaOfStatus = NonNullable<ClusterStatus["replicaOf"]>;
 

@@ -48,7 +48,7 @@ import {
   getGtidsAfterSegment,
 } from "../../../workloads/repository/archive/startPoint";
 import { deleteBackupUnlessNeeded } from "../../../workloads/repository/differential/dependants";
-import { findBackupToRestore } from "../../../workloads/repository/backups/storedBackupsChoice";
+import { findBackupToRestore } from "../../../workloads/restore/chooseBackup";
 import { planBinlogReplay } from "../../../workloads/restore/replay/planReplay";
 import type { BackupObjectStore } from "../../../workloads/store/store";
 import { SAMPLE_CONTROLLER_SETTINGS } from "../../kit/controller/fakes";

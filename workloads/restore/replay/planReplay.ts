@@ -17,7 +17,7 @@ import {
   readBackupManifest,
   type StoredPhysicalBackup,
 } from "../../repository/backups/storedBackups";
-import { resolveHistoryFolder } from "../../repository/backups/storedBackupsChoice";
+import { resolveHistoryFolder } from "../chooseBackup";
 import type { BackupObjectStore } from "../../store/store";
 import { ARCHIVE_WAIT_MS, mustWaitForArchive } from "./archiveLag";
 import {

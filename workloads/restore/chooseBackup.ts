@@ -2,25 +2,21 @@
  * Resolves a restore's path to one history. A cluster and its copies share a cluster ID, and the store does
  * not show whether a copy was a drill or replaced the original, so the user has to choose (ADR 0078).
  */
-import {
-  formatCopyFolderPrefix,
-  formatHistoryPath,
-  getFolderClusterId,
-} from "../../../api/kinds/backupFolder";
-import type { RestoreJobConfig } from "../../../api/wire/backups";
-import { getErrorMessage } from "../../../utils/errorMessage";
-import { openBinlogArchive } from "../archive/storedArchive";
-import { isBackupOnTimeline, splitArchiveIntoTimelines } from "../archive/timelines";
-import { readBackupKeys, type BackupKeys } from "../catalog/backupKeys";
-import { getClusterBackupFolder } from "../catalog/layout";
-import { InvalidManifestError } from "../catalog/manifest";
-import { StoreError, type BackupObjectStore } from "../../store/store";
+import { formatCopyFolderPrefix, formatHistoryPath, getFolderClusterId } from "../../api/kinds/backupFolder";
+import type { RestoreJobConfig } from "../../api/wire/backups";
+import { getErrorMessage } from "../../utils/errorMessage";
+import { openBinlogArchive } from "../repository/archive/storedArchive";
+import { isBackupOnTimeline, splitArchiveIntoTimelines } from "../repository/archive/timelines";
+import { readBackupKeys, type BackupKeys } from "../repository/catalog/backupKeys";
+import { getClusterBackupFolder } from "../repository/catalog/layout";
+import { InvalidManifestError } from "../repository/catalog/manifest";
+import { StoreError, type BackupObjectStore } from "../store/store";
 import {
   findLatestPhysicalBackup,
   listBaseBackupPaths,
   readBackupManifest,
   type StoredPhysicalBackup,
-} from "./storedBackups";
+} from "../repository/backups/storedBackups";
 
 /** The message must fit into the status. */
 const MAX_LISTED_COPIES = 8;

@@ -3,11 +3,11 @@ import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { beforeEach, expect, test } from "vitest";
-import { openBackupStore } from "../../store/open";
-import type { BackupObjectStore, ListOptions } from "../../store/store";
-import { createTemporaryDirectory } from "../../../test/kit/temporaryDirectory";
-import { SAMPLE_BACKUP_MANIFEST } from "../../../test/samples/backupManifest";
-import { findBackupToRestore, resolveHistoryFolder } from "./storedBackupsChoice";
+import { openBackupStore } from "../store/open";
+import type { BackupObjectStore, ListOptions } from "../store/store";
+import { createTemporaryDirectory } from "../../test/kit/temporaryDirectory";
+import { SAMPLE_BACKUP_MANIFEST } from "../../test/samples/backupManifest";
+import { findBackupToRestore, resolveHistoryFolder } from "./chooseBackup";
 
 const ID = SAMPLE_BACKUP_MANIFEST.clusterId;
 const COPY = `${ID}-copy-9c41d07e`;
