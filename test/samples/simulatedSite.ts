@@ -54,6 +54,7 @@ export class SimulatedSite {
         clusterUuids: () => [id],
         secrets: async () => ({ system: { username: "porpoise", password: "" } }),
       },
+      withdrawals: { hasCopiedAccounts: false },
     } as unknown as MysqldServer;
     this.roleManager = new SiteRoleManager(this.server, {
       openTerm: () => (this.isUp ? this.term : undefined),
