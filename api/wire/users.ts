@@ -52,7 +52,7 @@ const DESIRED_SECRET = objectSchema({
   name: nameSchema,
   /** A promoted cluster applies its mounted Secret only if it has this fingerprint (api/mysql/loginFingerprint.ts). */
   fingerprint: nameSchema,
-  /** The encrypted login for replica clusters. If absent, the stored one is kept. */
+  /** The encrypted login for replica clusters. Without it, the agent keeps the stored login. */
   sealed: maybe(nameSchema),
 });
 export type DesiredSecret = InferMessage<typeof DESIRED_SECRET>;
