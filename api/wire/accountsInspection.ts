@@ -42,7 +42,10 @@ const INSPECTED_OBJECT = objectSchema({
   changes: maybe(truncatedStringSchema(1_024)),
   /** Applying the declaration would give the account access that it does not have. */
   addsAccess: trueOrAbsentSchema,
-  /** The account's password hashes. Absent if Porpoise did not set them, or if the password has expired. */
+  /**
+   * The account's password hashes, even if they have expired. If Porpoise did not set them, an account with an owner
+   * has a hash that no password matches, and any other account has none.
+   */
   hashes: maybe(passwordHashesSchema(1)),
   /** The certificate subject that the account requires. */
   subject: maybe(boundedName),

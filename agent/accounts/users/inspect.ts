@@ -1,7 +1,7 @@
 /** Compares declared accounts and databases with a mysqld that may be read-only. */
 import { isStreamingUsername } from "../../../api/mysql/binlogAccount";
 import { CLOSED_ATTRIBUTE } from "../../../api/mysql/initialData";
-import { matchesPasswordHash } from "../../../api/mysql/passwordHash";
+import { matchesPasswordHash, UNUSABLE_PASSWORD_HASH } from "../../../api/mysql/passwordHash";
 import { quoteQualifiedName, quoteStringList } from "../../../api/mysql/quote";
 import type {
   AccountInventory,
@@ -113,10 +113,16 @@ function inspectUser(
     changes: describePlan(planUserChanges(declared, context)),
     addsAccess:
       addsLogins(user, found, namesakes) || addsPrivileges(declared, context, existing) || undefined,
-    hashes: hashes.every(isPasswordHash) ? hashes : undefined,
+    hashes: reportHashes(found),
     subject,
     sealedLogin,
   };
+}
+
+/** A password that was set in SQL hides which one it replaced, so no Secret may pass for the current one. */
+function reportHashes({ storedHashes, owner }: ExistingMysqlAccount): readonly string[] | undefined {
+  if (storedHashes?.every(isPasswordHash)) return storedHashes;
+  return owner === undefined ? undefined : [UNUSABLE_PASSWORD_HASH];
 }
 
 function addsPrivileges(user: DesiredUser, context: UserPlanContext, existing: GrantTargets): boolean {

@@ -49,6 +49,8 @@ export interface ExistingMysqlAccount extends MysqlAccountState {
   readonly owner?: string;
   /** The account came with restored or cloned data, and has been locked since. */
   readonly isCopied?: true;
+  /** Unlike `hashes`, these include an expired password. */
+  readonly storedHashes?: readonly string[];
   readonly routines: readonly RoutineGrant[];
   /** The hashes of the passwords that were withdrawn as compromised. */
   readonly compromisedHashes: readonly string[];
@@ -159,11 +161,13 @@ function parseUserRow(
   const compromisedAt = metadata?.[COMPROMISED_ATTRIBUTE];
   const sessionLimits = metadata?.[SESSION_LIMITS_ATTRIBUTE];
   const hash = row["plugin"] === PLUGIN ? text(row, "authentication_string") : "";
+  const storedHashes = [hash, ...(second === undefined ? [] : [second])];
   return {
     user: text(row, "User"),
     host: text(row, "Host"),
     // An expired password counts as different, because only setting it again makes it valid.
-    hashes: row["password_expired"] === "Y" ? [""] : [hash, ...(second === undefined ? [] : [second])],
+    hashes: row["password_expired"] === "Y" ? [""] : storedHashes,
+    storedHashes,
     tls: parseTlsRequirement(row),
     limits: {
       connections: Number(row["max_user_connections"]),

@@ -11,6 +11,7 @@ import {
 } from "../../../kit/controller/siteAccountsHarness";
 import { LOOPBACK_PORTS } from "../../../kit/process/cluster";
 import { createLoopbackAgentClient } from "../../../kit/process/controllerAgents";
+import { acceptsLogin } from "../../../kit/process/mountedLogins";
 import { waitFor, waitUntil } from "../../../kit/waits";
 import { SITE_CLUSTER_IDS, TwoSiteHarness } from "../../../kit/process/twoSites";
 
@@ -137,6 +138,55 @@ test("the replica cluster reports what a promotion would change, and lists the r
   await (await sites.leader("a")).sql("ALTER USER app IDENTIFIED BY 'changed at the source'");
   await expect.poll(readInventory, { timeout: 20_000 }).toMatchObject({ rejectedSecrets: ["app"] });
 });
+
+test.each([
+  ["has expired", "expired", "PASSWORD EXPIRE"],
+  ["was then changed in SQL", "changed", "IDENTIFIED BY 'set in SQL'"],
+])(
+  "a promotion does not apply a replaced password if its successor %s",
+  async (_, user, clause) => {
+    const [from, to] =
+      harness.writableSite === "east" ? (["east", "west"] as const) : (["west", "east"] as const);
+    const reconcileUntil = (site: AccountSite, status: RegExp) =>
+      waitUntil(`the status ${status}`, async () => {
+        await harness.reconcile(site);
+        return status.test(harness.describeStatus(`MySQLUser ${site}/${user}`));
+      });
+    const isAccepted = (password: string) =>
+      acceptsLogin(sites.clusters[NAMES[to]].instances[0], user, password);
+    for (const site of [from, to]) {
+      harness.putSecret(`${site}/${user}-own`, { password: "first" }, user);
+      harness.apply(`MySQLUser ${site}/${user}`, { password: { secretName: `${user}-own` } });
+      await reconcileUntil(site, /^AsExpected/);
+    }
+    harness.putSecret(`${from}/${user}-own`, { password: "second" }, user);
+    await waitUntil("the new password", async () => {
+      await harness.reconcile(from);
+      harness.advanceHours(25);
+      return (await isAccepted("second")) && !(await isAccepted("first"));
+    });
+    await sites.switchOverTo(NAMES[to]);
+    const writer = await sites.leader(NAMES[to]);
+    // The former source would have corrected this at its next check.
+    await writer.sql(`ALTER USER ${user} ${clause}`);
+    harness.writableSite = to;
+    await waitUntil("the account to be taken over", async () => {
+      await harness.reconcile(to);
+      const owned = `SELECT 1 FROM mysql.user WHERE User_attributes->>'$.metadata.porpoise' = '${to}/${user}'`;
+      return (await writer.sql(owned)).length > 0;
+    });
+    expect([await isAccepted("first"), await isAccepted("second")]).toEqual([false, user === "expired"]);
+    await reconcileUntil(to, /^SecretOutdated/);
+    harness.putSecret(`${to}/${user}-own`, { password: "third" }, user);
+    await reconcileUntil(to, /^AsExpected/);
+    await waitUntil("a further password", async () => {
+      await harness.reconcile(to);
+      return isAccepted("third");
+    });
+    await sites.waitUntilCaughtUp(NAMES[from]);
+  },
+  300_000,
+);
 
 test("a delayed replica cluster shuts out a locked account without waiting for its delay", async () => {
   const replica = sites.clusters.b;
