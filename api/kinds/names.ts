@@ -39,6 +39,8 @@ export const resourceNames = {
   appSecret: (c: string): string => `${c}-app`,
   /** Passwords of the agents' own accounts; mounted in the pods only. */
   systemSecret: (c: string): string => `${c}-system`,
+  /** Holds what a replica cluster would record in `<c>-system`, if that is user-managed. */
+  replicatedLoginsSecret: (c: string): string => `${c}-replicated-logins`,
   caSecret: (c: string): string => `${c}-ca`,
   /** mysqld's server certificate. */
   tlsSecret: (c: string): string => `${c}-tls`,
@@ -78,6 +80,7 @@ export const listClusterSecretNames = (c: string): readonly string[] => [
   resourceNames.rootSecret(c),
   resourceNames.appSecret(c),
   resourceNames.systemSecret(c),
+  resourceNames.replicatedLoginsSecret(c),
   resourceNames.caSecret(c),
   resourceNames.tlsSecret(c),
   resourceNames.agentSecret(c),

@@ -104,6 +104,7 @@ export async function reconcileCredentials(
     applicationAddresses: addresses,
     secretProblems,
     loginSecrets: [storedApp, storedRoot],
+    systemSecret: system,
     hasCopiedLogins: "password" in logins.app,
   };
 }

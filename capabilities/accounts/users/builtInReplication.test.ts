@@ -157,3 +157,37 @@ describe("a user-managed Secret", () => {
     expect(isConfirmed("third")).toBe(true);
   });
 });
+
+describe("a user-managed system Secret", () => {
+  const applySystemSecret = (): void =>
+    site.putSecret("shop-system", { ...system, "repl-password": system.password }, {});
+  beforeEach(applySystemSecret);
+
+  test("is not changed", async () => {
+    const { data } = site.findSecret("shop-system");
+    await settle();
+    await promote();
+    expect(site.findSecret("shop-system").data).toEqual(data);
+  });
+
+  test("can be applied again without bringing back a replaced password", async () => {
+    site.putSecret("shop-app", app, {});
+    changeAtSource("second");
+    await settle();
+    await promote();
+    applySystemSecret();
+    await settle();
+    expect(sent?.secrets?.map(({ secret }) => secret)).toEqual(["root"]);
+  });
+
+  test("provides the key that shares the passwords with the other site", async () => {
+    phase = "writes";
+    await settle();
+    expect(sent?.secrets?.map(({ sealed }) => sealed)).toEqual([expect.any(String), expect.any(String)]);
+  });
+
+  test("does not lead to a change of another application's Secret", async () => {
+    site.putSecret("shop-replicated-logins", { theirs: "value" }, {});
+    await expect(site.reconcile()).rejects.toThrow(/shop-replicated-logins does not belong/);
+  });
+});

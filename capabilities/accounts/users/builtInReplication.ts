@@ -18,7 +18,7 @@ import {
 import { BUILT_IN_SECRET, type BuiltInSecret, type DesiredSecret } from "../../../api/wire/users";
 import type { Secret } from "../../../lib/kube/objects";
 import { getErrorMessage } from "../../../utils/errorMessage";
-import { decodeSecretValue, readSecret } from "../../core/cluster/secrets/secrets";
+import { decodeSecretValue, ensureSecret, readSecret } from "../../core/cluster/secrets/secrets";
 import { buildClusterRef } from "../../core/lookups/siteClients";
 import type { ReconcileContext } from "../../core/reconciler/context";
 import { createPasswordGenerator } from "../connection/password";
@@ -38,7 +38,7 @@ import { buildReplicatedRecord } from "./replicatedLogin";
 import { openSealedSecret, sealSecret, SHARED_SECRET_KEYS, type SharedSecret } from "./sealedLogin";
 import { NEXT_PASSWORD_KEY, PASSWORD_HASHES_KEY } from "./secrets";
 
-/** The key of `<cluster>-system` that holds a `FollowState`. */
+/** The key that holds a `FollowState`, in `<cluster>-system` unless that is user-managed. */
 const STATE_KEY = "replicated-logins";
 const FOLLOW_STATE_SCHEMA = objectSchema({
   /** Set until the comparison that follows a promotion. */
@@ -83,31 +83,48 @@ export async function followSourceLogins(
   context: ReconcileContext,
   access: SiteAccess,
 ): Promise<FollowedLogins> {
-  const system = await readSystemSecret(context);
-  const text = decodeSecretValue(system, STATE_KEY);
+  const stored = await readStateSecret(context);
+  const text = decodeSecretValue(stored, STATE_KEY);
   const parsed = text === "" ? text : parseWireMessageJson(FOLLOW_STATE_SCHEMA, text);
   const before = typeof parsed === "string" ? {} : parsed;
   const source = access.source ?? before.source;
-  if (source === undefined || system === undefined) {
+  if (source === undefined) {
     const outdated = listLoginSecrets(context).flatMap(([kind, secret]) =>
       isOutdatedPassword(before[kind], decodeSecretValue(secret, "password")) ? secret : [],
     );
-    return { isFollowing: source !== undefined, outdated };
+    return { isFollowing: false, outdated };
   }
+  const target = stored && isManagedSecret(context, stored) ? stored : await createStateSecret(context);
   const linkSecret = context.cluster.spec.replicaOf?.secretName ?? before.linkSecret;
   const { state, hasChanged } = await compareWithMysql(context, access, { ...before, source, linkSecret });
-  await patchSecretValues(context, system, { [STATE_KEY]: JSON.stringify(state) });
+  await patchSecretValues(context, target, { [STATE_KEY]: JSON.stringify(state) });
   const isUrgent = hasChanged || (access.source === undefined && access.leader !== undefined);
   return { isFollowing: true, outdated: [], requeueAfterMs: isUrgent ? PROMOTION_POLL_MS : LOGIN_POLL_MS };
 }
 
+const isManagedSecret = ({ name }: ReconcileContext, secret: Secret | undefined): boolean =>
+  secret?.metadata.labels?.[LABEL.cluster] === name;
+
 /** Reads the API server only for a cluster with a second site, where a stale copy could undo a password change. */
-function readSystemSecret(context: ReconcileContext): Promise<Secret | undefined> | Secret | undefined {
+async function readStateSecret(context: ReconcileContext): Promise<Secret | undefined> {
   const { kube, namespace, name, secrets, observed } = context;
-  const secretName = resourceNames.systemSecret(name);
-  return observed.sourceCluster || hasSiteHistory(context)
-    ? readSecret(kube, namespace, secretName)
-    : secrets.get(secretName);
+  const read = (secret: string) =>
+    observed.sourceCluster || hasSiteHistory(context)
+      ? readSecret(kube, namespace, secret)
+      : secrets.get(secret);
+  const [separate, system] = [resourceNames.replicatedLoginsSecret(name), resourceNames.systemSecret(name)];
+  const found = secrets.has(separate) || !secrets.has(system) ? await read(separate) : undefined;
+  return isManagedSecret(context, found) ? found : read(system);
+}
+
+/** @throws if the name is taken */
+async function createStateSecret(context: ReconcileContext): Promise<Secret> {
+  const name = resourceNames.replicatedLoginsSecret(context.name);
+  const secret = await ensureSecret(context, name, () => Promise.resolve({}));
+  if (isManagedSecret(context, secret)) return secret;
+  throw new Error(
+    `Secret ${name} does not belong to the cluster, which needs that name. Delete or rename it`,
+  );
 }
 
 /** True for every cluster whose primary waits for `describeLoginSecrets`. */
@@ -199,7 +216,7 @@ function planLoginSecret(context: ReconcileContext, secret: Secret, facts: Login
   const { found, before, isCopied } = facts;
   const { hashes } = found;
   const password = decodeSecretValue(secret, "password");
-  if (secret.metadata.labels?.[LABEL.cluster] !== context.name)
+  if (!isManagedSecret(context, secret))
     return { seen: compareReplicaPassword(before, { password, hashes }), values: {} };
   const seen = compareReplicaPassword(before, { password, hashes, isNew: isCopied });
   const isCurrent = isCurrentPassword(hashes, password);

@@ -213,13 +213,13 @@ const describeRemainingDefiners = (
     : `The accounts of deleted MySQLUsers cannot log in, but are kept as the definers of ${summariseFindings(objects, MAX_REPORTED_ITEMS)}. Drop these objects, or run for each such account: kubectl porpoise users reassign NAME --to=ACCOUNT --on=${name} -n ${namespace}.`;
 
 function describeSiteRole({
-  observed: { sourceCluster },
+  observed: { sourceCluster, systemSecret },
   members,
   secrets,
   name,
 }: ReconcileContext): Pick<ClusterAccountContext, "source" | "peerCluster" | "loginKey"> {
   const loginKey = deriveLoginKey(
-    decodeSecretValue(secrets.get(resourceNames.systemSecret(name)), "repl-password"),
+    decodeSecretValue(systemSecret ?? secrets.get(resourceNames.systemSecret(name)), "repl-password"),
   );
   if (!sourceCluster || isExternalSourceName(sourceCluster.name)) return { loginKey };
   const { phase } = members.leader?.site ?? {};

@@ -28,6 +28,8 @@ export interface ObservedClusterState {
   readonly loginSecrets: readonly Secret[];
   /** Those Secrets have just received the logins of a source in this Kubernetes cluster. */
   readonly hasCopiedLogins: boolean;
+  /** `<cluster>-system`, also if it is user-managed. */
+  readonly systemSecret: Secret;
   readonly accounts: {
     /** The user-managed Secrets with a password that the source had replaced before the promotion. */
     readonly outdatedSecrets?: readonly string[];

@@ -26,7 +26,7 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
   accounts: {
     after: ["tls"],
     reads: ["credentials"],
-    writes: ["applicationAddresses", "secretProblems", "loginSecrets", "hasCopiedLogins"],
+    writes: ["applicationAddresses", "secretProblems", "loginSecrets", "hasCopiedLogins", "systemSecret"],
   },
   config: { writes: ["options", "poolOptions"] },
   services: {},
@@ -93,6 +93,7 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
       "sourceCluster",
       "loginSecrets",
       "hasCopiedLogins",
+      "systemSecret",
     ],
     writes: ["accounts"],
   },

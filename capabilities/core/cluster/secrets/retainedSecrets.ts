@@ -21,6 +21,7 @@ export function listRetainedSecretNames(clusterName: string): readonly string[] 
     resourceNames.systemSecret(clusterName),
     resourceNames.rootSecret(clusterName),
     resourceNames.appSecret(clusterName),
+    resourceNames.replicatedLoginsSecret(clusterName),
   ];
 }
 
