@@ -322,6 +322,7 @@ spec:
                 name: { type: string, maxLength: 32, description: Name of the account in MySQL. }
                 replicatedFrom: { type: string, maxLength: 253, description: "On a replica cluster: the source cluster, which manages the account until a promotion." }
                 outdatedGeneration: { type: integer, description: "The generation of a spec that allows more than the account has at the source cluster. After a promotion, the account is locked until the spec changes." }
+                notAtSource: { type: boolean, description: "On a replica cluster: the source has not had the account since this resource was created, or since its removal there was noticed." }
                 counterpart: { type: string, maxLength: 317, description: "On a replica cluster: the source's MySQLUser, as namespace/name, from which this one takes over in a promotion." }
                 hosts:
                   type: array

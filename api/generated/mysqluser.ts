@@ -110,6 +110,8 @@ export interface MySQLUserStatus {
   readonly replicatedFrom?: string;
   /** The generation of a spec that allows more than the account has at the source cluster. After a promotion, the account is locked until the spec changes. */
   readonly outdatedGeneration?: number;
+  /** On a replica cluster: the source has not had the account since this resource was created, or since its removal there was noticed. */
+  readonly notAtSource?: boolean;
   /** On a replica cluster: the source's MySQLUser, as namespace/name, from which this one takes over in a promotion. */
   readonly counterpart?: string;
   /** Hosts for which the account exists. */

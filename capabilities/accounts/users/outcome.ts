@@ -29,6 +29,7 @@ export interface AccountReconcileOutcome {
   /** If absent, these fields of the status stay as they are. */
   readonly replication?: Pick<Status, "replicatedFrom" | "counterpart"> & {
     readonly outdatedGeneration?: number;
+    readonly notAtSource?: boolean;
   };
 }
 
@@ -133,8 +134,8 @@ type Status = NonNullable<AccountResource["status"]>;
 
 function withReplication(status: Status, replication: AccountReconcileOutcome["replication"]): Status {
   if (!replication) return status;
-  const { replicatedFrom, counterpart, outdatedGeneration } = replication;
-  const fields = Object.entries({ ...status, replicatedFrom, counterpart, outdatedGeneration });
+  const { replicatedFrom, counterpart, outdatedGeneration, notAtSource } = replication;
+  const fields = Object.entries({ ...status, replicatedFrom, counterpart, outdatedGeneration, notAtSource });
   return Object.fromEntries(fields.filter(([, value]) => value !== undefined));
 }
 

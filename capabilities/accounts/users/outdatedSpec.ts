@@ -13,10 +13,27 @@ const getGeneration = ({ metadata }: AccountResource): number => metadata.genera
 const hasOutdatedSpec = (user: UserResource): boolean =>
   user.status?.outdatedGeneration === getGeneration(user);
 
+/**
+ * Whether the resource is known to have no account to lose. Any other one may have missed the account's removal,
+ * for example because its cluster was the source and has been down since.
+ */
+export const isNotAtSource = ({ status = {} }: UserResource): boolean =>
+  status.notAtSource === true || (status.replicatedFrom === undefined && (status.hosts ?? []).length === 0);
+
 export const wasDroppedAtSource = (
-  { status }: UserResource,
+  user: UserResource,
   { inspected, waitsFor }: ReplicatedResource,
-): boolean => status?.counterpart !== undefined && waitsFor === undefined && inspected === undefined;
+): boolean => waitsFor === undefined && inspected === undefined && !isNotAtSource(user);
+
+const standsForAccount = ({ spec }: UserResource, { counterpart }: ReplicatedResource): boolean =>
+  counterpart !== undefined || spec.adopt === true;
+
+/** Returns `status.notAtSource` for a resource of a replica cluster. */
+export function findNotAtSource(object: AccountResource, replicated: ReplicatedResource): true | undefined {
+  if (!isUserResource(object)) return undefined;
+  if (replicated.waitsFor !== undefined) return isNotAtSource(object) || undefined;
+  return replicated.inspected && standsForAccount(object, replicated) ? undefined : true;
+}
 
 /** Returns `status.outdatedGeneration` for a resource of a replica cluster. */
 export function findOutdatedGeneration(
@@ -24,9 +41,9 @@ export function findOutdatedGeneration(
   replicated: ReplicatedResource,
 ): number | undefined {
   if (!isUserResource(object) || !shouldExistInMysql(object)) return undefined;
-  const { inspected, counterpart } = replicated;
+  const { inspected } = replicated;
   const isOutdated = inspected
-    ? inspected.addsAccess === true && (counterpart !== undefined || object.spec.adopt === true)
+    ? inspected.addsAccess === true && standsForAccount(object, replicated)
     : wasDroppedAtSource(object, replicated) || hasOutdatedSpec(object);
   return isOutdated ? getGeneration(object) : undefined;
 }

@@ -48,7 +48,12 @@ import {
   type ReplicatedResource,
 } from "./replicatedAccounts";
 import type { ReplicatedLogin } from "./replicatedLogin";
-import { reportOutdatedSpec, wasDroppedAtSource, withholdOutdatedAccess } from "./outdatedSpec";
+import {
+  isNotAtSource,
+  reportOutdatedSpec,
+  wasDroppedAtSource,
+  withholdOutdatedAccess,
+} from "./outdatedSpec";
 import { buildReplicatedOutcome } from "./replicatedOutcome";
 import {
   isKeptAfterDeletion,
@@ -184,7 +189,8 @@ async function settleWithoutAgent(
       const replicatedFrom = allowsNamespace(cluster, user.metadata.namespace ?? "")
         ? access.source
         : (user.status?.replicatedFrom ?? UNNAMED_SOURCE);
-      outcomes.set(user, { ...outcome, replication: { ...user.status, replicatedFrom } });
+      const notAtSource = isNotAtSource(user) || undefined;
+      outcomes.set(user, { ...outcome, replication: { ...user.status, replicatedFrom, notAtSource } });
     }
   await runner.runEach([...outcomes.keys()], async (object) => {
     const outcome = outcomes.get(object);

@@ -9,7 +9,7 @@ import {
   buildSecretProblemOutcome,
   type AccountReconcileOutcome,
 } from "./outcome";
-import { findOutdatedGeneration } from "./outdatedSpec";
+import { findNotAtSource, findOutdatedGeneration } from "./outdatedSpec";
 import type { ReplicatedResource } from "./replicatedAccounts";
 import { isUserResource, type AccountResource } from "./resources";
 import { findSecretProblem, type PreparedUserLogin, type UserSecretsResult } from "./secrets";
@@ -26,13 +26,15 @@ export function buildReplicatedOutcome(
     waitsFor === undefined
       ? compareWithSource(object, replicated, login)
       : buildPendingOutcome(object, "ClusterUnavailable", `Waiting for ${waitsFor}.`);
+  // A Secret that could not be updated may still have an outdated password.
+  const isTakenOver = isPromoted && !failure;
   return {
     ...(failure ? buildApiFailureOutcome(object, failure) : outcome),
-    // A Secret that could not be updated may still have an outdated password.
     replication: {
-      replicatedFrom: isPromoted && !failure ? undefined : source,
+      replicatedFrom: isTakenOver ? undefined : source,
       counterpart,
       outdatedGeneration: findOutdatedGeneration(object, replicated),
+      notAtSource: isTakenOver ? undefined : findNotAtSource(object, replicated),
     },
   };
 }
@@ -55,7 +57,7 @@ function compareWithSource(
   if (findOutdatedGeneration(object, replicated) !== undefined) {
     const remedy = inspected
       ? `Make the manifests equal. Applying this one has this effect: ${inspected.changes?.replace(/\.$/, "")}.`
-      : "It was dropped there, so delete this MySQLUser.";
+      : "It does not exist there and may have been dropped, so delete this MySQLUser. If it is meant for this site alone, apply it again afterwards.";
     return differs(
       `${subject} has less access in ${source} than this spec allows, so a promotion would lock it. ${remedy}`,
     );

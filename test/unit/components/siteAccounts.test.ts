@@ -230,6 +230,64 @@ describe("a resource of the replica cluster", () => {
   );
 });
 
+describe("a MySQLUser whose account was dropped before this site could record its counterpart", () => {
+  const spec = { password: { secretName: "own" } };
+
+  beforeEach(async () => {
+    createSites(false);
+    for (const site of ACCOUNT_SITES) harness.putSecret(`${site}/own`, { password: "first" }, "api");
+    await applyAtBothSites(spec);
+  });
+
+  async function dropUnderEarlierRelease(): Promise<void> {
+    harness.apply("MySQLUser east/api", { ensure: "absent" });
+    await settle(["east"]);
+    const stored = harness.find("MySQLUser west/api")!;
+    const { counterpart: _, ...status } = stored.status ?? {};
+    harness.kube.put({ ...stored, status });
+    await settle();
+  }
+
+  test("is locked by a promotion if 0.7.0 has already removed the counterpart from its status", async () => {
+    await dropUnderEarlierRelease();
+    expect(harness.describeStatus("MySQLUser west/api")).toMatch(/^DiffersFromSource: .* would lock it/);
+    await promote("west", ["west"]);
+    expect(mysql.get("api")).toMatchObject({ locked: true });
+  });
+
+  test("is created by a promotion once its spec has changed", async () => {
+    await dropUnderEarlierRelease();
+    const stored = harness.find("MySQLUser west/api")!;
+    harness.kube.put({ ...stored, spec: { cluster: "shop", ...spec, hosts: ["%"] } });
+    await settle();
+    await promote("west", ["west"]);
+    expect(mysql.get("api")).toMatchObject({ locked: false });
+    expect(harness.find("MySQLUser west/api")?.status).not.toHaveProperty("notAtSource");
+  });
+
+  test("is locked by a failback if the other site dropped it while this one was down", async () => {
+    const stored = harness.find("MySQLUser east/api")!;
+    harness.kube.putStatus(stored, { ...stored.status, hosts: ["%"] });
+    await promote("west", ["west"]);
+    harness.apply("MySQLUser west/api", { ensure: "absent" });
+    await settle(["west"]);
+    await settle();
+    await promote("east", ["east"]);
+    expect(mysql.get("api")).toMatchObject({ locked: true });
+  });
+});
+
+test("a promotion creates a MySQLUser of the replica cluster alone, even if its first inspection failed", async () => {
+  createSites(false);
+  inspectionError = new Error("timed out");
+  harness.apply("MySQLUser west/api");
+  await settle();
+  inspectionError = undefined;
+  await settle();
+  await promote("west");
+  expect(mysql.get("api")).toMatchObject({ locked: false });
+});
+
 describe("a MySQLUser that the replica cluster does not accept", () => {
   const grants = [{ scope: "orders.*", preset: "readOnly", grantOption: false }];
   const spec = { grants, hosts: ["10.1.%"], password: { secretName: "own" } };
