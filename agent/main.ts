@@ -37,6 +37,7 @@ import { openIntentStore, type IntentStore } from "./http/intent";
 import { createAgentMetrics, type AgentMetrics } from "./http/metrics";
 import { QuorumRecoveryHandler } from "./http/recovery";
 import { RecoveryCommitGuard } from "./http/recoveryCommit";
+import { watchForRecovery } from "./http/recoveryWatch";
 import { createSwitchoverCheck } from "./http/switchoverCheck";
 import { createAgentUpgradeHandler, hashRunningBundle } from "./http/agentUpgrade";
 import { createInPlaceRestoreHandler } from "./http/restore";
@@ -200,6 +201,13 @@ async function main(): Promise<void> {
   if (!env.dataless) watchLogs(env, { mysql, intents, log });
   if (!env.dataless) enforceSessionLimits(agent, log);
   const { topology } = agent;
+  watchForRecovery({
+    instance: env.instance,
+    topology,
+    getIntent: () => intents.current(),
+    fetchStatus: (instance) => fetchPeerStatus(peers, instance),
+    onStatus: (status) => commitGuard.onPeerStatus(status),
+  });
   if (!env.dataless) primaryService.start(() => isElectedLeader(topology.member()));
   if (!env.dataless)
     stopMysqldWhenFenced({ instance: env.instance, intent: () => intents.current(), topology, log });

@@ -36,7 +36,7 @@ describe("recovery from quorum loss", () => {
   let guard: RecoveryCommitGuard;
   let slice: StoredEndpointSlice | undefined;
   let api: "up" | "down" | "rejectsWrites" | "losesResponses";
-  let readyPods: string[];
+  let readyPods: string[] | undefined;
   let onAdopted: () => void;
   const slices: EndpointSliceStore = {
     read: () => (api === "down" ? Promise.reject(new Error("timed out")) : Promise.resolve(slice)),
@@ -87,7 +87,8 @@ describe("recovery from quorum loss", () => {
         busySince: () => undefined,
       },
       commitGuard: guard,
-      isPodReady: (instance) => Promise.resolve(readyPods.includes(instance)),
+      isPodReady: (instance) =>
+        readyPods ? Promise.resolve(readyPods.includes(instance)) : Promise.reject(new Error("HTTP 429")),
       getStoredClusterId: () => state.durable.clusterId,
       getOwnStatus: () => {
         const { memberId, clusterId, term, config: configuration } = state.durable;
@@ -123,7 +124,7 @@ describe("recovery from quorum loss", () => {
       reachable: [MEMBER_A],
     });
     expect(planned).toMatchObject({ missing: [MEMBER_B, MEMBER_C] });
-    expect(planned.mayBeLost).toMatch(/exist only on x-1, x-2,/);
+    expect(planned.mayBeLost).toMatch(/exist only on x-1, x-2,.* Make sure that they have stopped/);
     expect(posted).toEqual([]);
     expect(await execute(planned.token)).toEqual({ clusterId: planned.clusterId });
     expect(posted).toEqual([{ type: "recover", clusterId: planned.clusterId }]);
@@ -267,6 +268,7 @@ describe("recovery from quorum loss", () => {
       reason: /has been the primary since/,
     },
     { name: "a silent voter is Ready", change: () => (readyPods = ["x-2"]), reason: /^x-2 .* pod is Ready/ },
+    { name: "a pod cannot be read", change: () => (readyPods = undefined), reason: /API \(HTTP 429\)/ },
     {
       name: "another recovery was committed",
       change: () => (slice = { term: 7, clusterId: "other", version: "2", ips: [] }),
@@ -314,6 +316,17 @@ describe("recovery from quorum loss", () => {
     expect(await findReasonWith([RAFT_CLUSTER_ID])).toMatch(/delete EndpointSlice x-primary$/);
     expect(guard.findClosingReason({ ...OLD_INTENT, clusterId: "new" })).toBeUndefined();
     expect(await findReasonWith(["stranger"])).toBeUndefined();
+  });
+
+  test("a member stays closed after a peer has served under a successor ID, until the slice disagrees", async () => {
+    const peer = { clusterId: "new", formerClusterIds: [RAFT_CLUSTER_ID], ready: true };
+    for (const other of [{ closed: true }, { ready: false }, { formerClusterIds: ["stranger"] }])
+      guard.onPeerStatus({ ...peer, ...other });
+    expect(guard.findClosingReason(OLD_INTENT)).toBeUndefined();
+    guard.onPeerStatus(peer);
+    expect(guard.findClosingReason(OLD_INTENT)).toMatch(/replaced its cluster with new/);
+    await guard.slices.read("primary");
+    expect(guard.findClosingReason(OLD_INTENT)).toBeUndefined();
   });
 
   test.each([

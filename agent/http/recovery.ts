@@ -28,7 +28,7 @@ import { getPublishedElection, type RecoveryCommitGuard } from "./recoveryCommit
 export interface QuorumRecoveryDependencies {
   readonly topology: Pick<ReplicationTopology, "member" | "recovery" | "busySince">;
   readonly commitGuard: Pick<RecoveryCommitGuard, "slices" | "adoptClusterId" | "commit">;
-  /** Asks the Kubernetes API. Never rejects. */
+  /** @throws if the Kubernetes API does not respond. */
   readonly isPodReady: (instance: string) => Promise<boolean>;
   readonly getOwnStatus: () => MemberStatus;
   readonly getStoredClusterId: () => string;
@@ -178,12 +178,15 @@ export class QuorumRecoveryHandler {
     silentInstances: readonly string[],
   ): Promise<Assessment | QuorumRecoveryRejection> {
     const { commitGuard, topology, isPodReady } = this.ports;
-    const readiness = Promise.all(silentInstances.map(isPodReady));
-    const slice = await commitGuard.slices.read("primary").catch(getErrorMessage);
-    if (typeof slice === "string")
+    const found = await Promise.all([
+      commitGuard.slices.read("primary"),
+      Promise.all(silentInstances.map(isPodReady)),
+    ]).catch(getErrorMessage);
+    if (typeof found === "string")
       return reject(
-        `the member cannot reach the Kubernetes API (${slice}), so the other members may still be serving: restore its network, or choose another instance`,
+        `the member cannot reach the Kubernetes API (${found}), so the other members may still be serving: restore its network, or choose another instance`,
       );
+    const [slice, readiness] = found;
     if (slice?.ownershipConflict !== undefined) return reject(slice.ownershipConflict);
     const { clusterId, formerClusterIds } = topology.member();
     if (slice?.clusterId !== undefined && ![clusterId, ...formerClusterIds].includes(slice.clusterId))
@@ -191,7 +194,7 @@ export class QuorumRecoveryHandler {
         `the primary's EndpointSlice belongs to cluster ${slice.clusterId}: delete it if that cluster is permanently lost`,
       );
     // A member is ready only while its cluster has a primary.
-    const ready = silentInstances[(await readiness).indexOf(true)];
+    const ready = silentInstances[readiness.indexOf(true)];
     if (ready === undefined) return { facts, publishedElection: getPublishedElection(slice) };
     return reject(
       `${ready} does not respond to this member, but its pod is Ready, so the cluster may still have a primary: repair the network, or wait until Kubernetes notices that the pod or its node is lost`,

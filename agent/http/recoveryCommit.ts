@@ -5,10 +5,12 @@
  */
 import { getErrorMessage } from "../../utils/errorMessage";
 import { namesClusterId, type ClusterIntent } from "../../api/wire/intent";
+import type { MemberStatus } from "../../api/wire/memberStatus";
 import type { EndpointSliceStore, StoredEndpointSlice } from "../routing/publish/conditionalWrite";
 import type { MemberSummary } from "../topology/member";
 
 type ClusterIds = Pick<MemberSummary, "clusterId" | "formerClusterIds">;
+type PeerIds = Pick<MemberStatus, "clusterId" | "formerClusterIds" | "ready" | "closed">;
 
 export interface RecoveryCommitOptions {
   readonly slices: EndpointSliceStore;
@@ -106,13 +108,25 @@ export class RecoveryCommitGuard {
     return `EndpointSlice ${this.options.sliceName} could not be written (${failure})`;
   }
 
+  /**
+   * Stands in for the slice while the API server is unreachable, and the next read of the slice overrides it. A member
+   * serves under a new ID only once that is committed.
+   */
+  onPeerStatus({ clusterId, formerClusterIds, ready, closed }: PeerIds): void {
+    if (ready && closed !== true && formerClusterIds?.includes(this.options.getIds().clusterId))
+      this.setSuccessor(clusterId);
+  }
+
   private onPrimarySlice(slice: StoredEndpointSlice | undefined): void {
     if (this.uncommittedId !== undefined && slice?.clusterId === this.uncommittedId) {
       this.uncommittedId = undefined;
       this.onChange();
     }
     const isSuperseded = slice?.formerClusterIds?.includes(this.options.getIds().clusterId) === true;
-    const successorId = isSuperseded ? slice.clusterId : undefined;
+    this.setSuccessor(isSuperseded ? slice.clusterId : undefined);
+  }
+
+  private setSuccessor(successorId: string | undefined): void {
     if (successorId === this.successorId) return;
     this.successorId = successorId;
     this.onChange();

@@ -244,5 +244,6 @@ function describeMissingData(
     `Commits that exist only on ${missing.map(getInstanceName).join(", ")}, including acknowledged commits${condition}.`,
     `${name} received transactions up to term ${receivedTerm} and cannot know about later ones.`,
     "The other members' data is discarded when they return.",
+    "Make sure that they have stopped: if they are only cut off, their clients can still write to them, and those writes are discarded too.",
   ];
 }

@@ -92,7 +92,7 @@ class KubeTarget implements EndpointPublishTarget {
   }
 
   isPodReady(pod: string): Promise<boolean> {
-    return this.readPod(pod).then(hasReadyCondition, () => false);
+    return this.readPod(pod).then(hasReadyCondition);
   }
 
   drainGraceMs(): Promise<number | undefined> {

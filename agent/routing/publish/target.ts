@@ -11,7 +11,7 @@ export interface EndpointPublishTarget {
   slices: EndpointSliceStore;
   /** Returns the pod's address in the second IP family, if it has one. @throws if that is not known yet. */
   secondAddress(endpoint: PublishedEndpoint): Promise<string | undefined>;
-  /** Returns false if the pod is missing or cannot be read. Never throws. */
+  /** Returns false if the pod is missing. @throws if it cannot be read. */
   isPodReady(pod: string): Promise<boolean>;
   /**
    * Returns this pod's eviction grace period (storedPod.ts), or undefined if it cannot be read quickly. Never

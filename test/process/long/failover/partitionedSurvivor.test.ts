@@ -96,6 +96,29 @@ test("members that return after a committed recovery stay closed until its Endpo
   await primary.sql("INSERT INTO app.ids VALUES ('later')");
 });
 
+async function expectReturningMembersToStayClosed(cluster: LoopbackCluster): Promise<void> {
+  const { survivor, others, plan } = await loseMajority(cluster);
+  expect(await execute(survivor, plan)).toMatchObject({ status: 200 });
+  await waitUntil("the survivor to open", async () => (await survivor.status()).ready);
+  // Every read of the slice now fails, as it does without the API server.
+  await writeFile(join(cluster.publishDirectory, "primary.json"), "{");
+  await Promise.all(others.map((one) => one.start()));
+  await waitUntil("the members to close or to elect a primary", async () => {
+    const statuses = await Promise.all(others.map((one) => one.status().catch(() => undefined)));
+    return statuses.some((one) => one?.ready) || statuses.every((one) => one?.closed);
+  });
+  for (const one of others) expect((await one.status()).phase).toContain(plan.clusterId);
+  expect(await survivor.sql("SELECT @@super_read_only isReadOnly")).toEqual([{ isReadOnly: 0 }]);
+  await rm(join(cluster.publishDirectory, "primary.json"));
+}
+
+test("members that return without the Kubernetes API learn of the recovery from the survivor", async () =>
+  expectReturningMembersToStayClosed(await startCluster()));
+
+testInNamespace("a group's members learn of the recovery from the survivor", async () =>
+  expectReturningMembersToStayClosed((await startGroupCluster()).cluster),
+);
+
 testInNamespace("a group's survivor stays closed until an administrator commits its recovery", async () => {
   const { cluster } = await startGroupCluster();
   const { survivor, plan } = await loseMajority(cluster);
