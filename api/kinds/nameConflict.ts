@@ -1,5 +1,21 @@
-/** The message for an object that has a name a cluster needs, but does not belong to that cluster. Pure. */
+/** Recognises and describes an object that has a name a cluster needs, but does not belong to that cluster. Pure. */
 import { LABEL } from "./labels";
+import type { KubernetesMetadata } from "./metadata";
+
+/**
+ * An object that has lost its label but is still owned by the same MySQLCluster would be garbage-collected with it,
+ * so it belongs to the cluster too.
+ */
+export function belongsToCluster(
+  { labels, ownerReferences = [] }: Pick<KubernetesMetadata, "labels" | "ownerReferences">,
+  cluster: { readonly name: string | undefined; readonly uid?: string | undefined },
+): boolean {
+  const label = labels?.[LABEL.cluster];
+  const isControlled = ownerReferences.some(
+    ({ controller, uid }) => controller && uid && uid === cluster.uid,
+  );
+  return label === cluster.name || (label === undefined && isControlled);
+}
 
 /**
  * @param object the object's kind and name

@@ -52,6 +52,16 @@ export function hostsMayOverlap(a: string, b: string): boolean {
   return hostIncludes(wideA, wideB) || hostIncludes(wideB, wideA);
 }
 
+/** Whether only the processes inside a MySQL pod match the host. */
+export const isLocalHost = (host: string): boolean => /^(localhost|127\.0\.0\.1|::1)$/i.test(host);
+
+/**
+ * Whether a user with these hosts admits some remote clients, but not all. A proxy cannot serve such a user, because
+ * MySQL sees the proxy's address for all of its clients. An empty host is the same as `%`.
+ */
+export const restrictsRemoteHosts = (hosts: readonly string[]): boolean =>
+  !hosts.some((host) => /^%*$/.test(host)) && !hosts.every(isLocalHost);
+
 const CIDR = /\/\d+$/;
 
 /** Whether MySQL could choose the account with the host `first` for a client of `second`. */

@@ -3,6 +3,7 @@
  * binlog gateway knows (docs/adr/0151). Pure.
  */
 import { createHash, createHmac } from "node:crypto";
+import type { AccountLimits } from "../wire/users";
 
 export const STREAM_PRIVILEGE = "REPLICATION SLAVE";
 
@@ -31,6 +32,12 @@ export function resolveSessionUser(sessionUser: string, candidates: readonly str
 
 export const isSessionOfUser = (sessionUser: string, user: string): boolean =>
   resolveSessionUser(sessionUser, [user]) === user;
+
+/** MySQL counts these for each account, so a streaming account would give its user a second allowance. */
+export const listResourceLimits = (limits: Partial<AccountLimits> = {}): (keyof AccountLimits)[] =>
+  (["connections", "queriesPerHour", "updatesPerHour", "connectionsPerHour"] as const).filter(
+    (name) => (limits[name] ?? 0) > 0,
+  );
 
 /** It cannot be derived from the link account's password, which replica clusters and clones receive. */
 export const deriveStreamingPassword = (replicationPassword: string): string =>

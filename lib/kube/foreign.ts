@@ -10,7 +10,7 @@
  */
 import { LABEL } from "../../api/kinds/labels";
 import { INSTANCES_GROUP, type PodTemplateGroup } from "../../api/kinds/members";
-import { describeNameConflict } from "../../api/kinds/nameConflict";
+import { belongsToCluster, describeNameConflict } from "../../api/kinds/nameConflict";
 import { describeObjectRef, toObjectRef, type KubeObject, type KubeObjectRef } from "./objects";
 import type { KubeClient } from "./port";
 
@@ -33,27 +33,18 @@ export function isGroupAmongDependents(dependents: DependentPods, group: PodTemp
   return typeof dependents === "string" ? dependents === "every pod" : dependents.group === group;
 }
 
-/**
- * Returns the stored object as foreign unless it belongs to the same cluster. An object that has lost its
- * label but is still owned by the same MySQLCluster would be garbage-collected with it, so it is not foreign
- * and gets its label back.
- */
+/** Returns the stored object as foreign unless it belongs to the same cluster as the desired one. */
 export function findForeignObject(
   stored: KubeObject | undefined,
   desired: Pick<KubeObject, "metadata">,
   dependents: DependentPods,
 ): ForeignObject | undefined {
   if (stored === undefined) return undefined;
-  const [owner, desiredOwner] = [stored, desired].map(({ metadata }) => metadata.labels?.[LABEL.cluster]);
-  if (owner === desiredOwner || (owner === undefined && hasSameController(stored, desired))) return undefined;
+  const { labels, ownerReferences } = desired.metadata;
+  const cluster = { name: labels?.[LABEL.cluster], uid: ownerReferences?.[0]?.uid };
+  if (belongsToCluster(stored.metadata, cluster)) return undefined;
+  const owner = stored.metadata.labels?.[LABEL.cluster];
   return { ref: toObjectRef(stored), ...(owner !== undefined && { cluster: owner }), dependents };
-}
-
-function hasSameController(stored: KubeObject, desired: Pick<KubeObject, "metadata">): boolean {
-  const uids = (desired.metadata.ownerReferences ?? []).map(({ uid }) => uid).filter((uid) => uid !== "");
-  return (stored.metadata.ownerReferences ?? []).some(
-    ({ controller, uid }) => controller === true && uids.includes(uid),
-  );
 }
 
 /** True if a foreign object prevents this group's pods from being created or restarted. */

@@ -13,7 +13,7 @@ import type { LookupResult, AdmissionReadableKind, AdmissionReader } from "./rea
 
 /** The fields of a MySQLCluster that the rules read. */
 export interface ReferencedCluster {
-  readonly metadata: { readonly name: string; readonly namespace: string };
+  readonly metadata: { readonly name: string; readonly namespace: string; readonly uid?: string };
   readonly spec?: {
     readonly stopped?: boolean;
     readonly instances?: number;

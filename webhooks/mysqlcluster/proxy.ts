@@ -8,7 +8,7 @@ import { hasProxy } from "../../api/plan/services";
 import type { SpecChange } from "../../api/plan/state";
 import { listResourcesForCluster } from "../common/cluster";
 import type { AdmissionReader } from "../common/reader";
-import { restrictsRemoteHosts } from "../mysqluser/account";
+import { needsClientAddresses } from "../mysqluser/account";
 import { describePlacementChange, validateProxyPlacement } from "./proxyPlacement";
 import type { ClusterAdmissionChange, ClusterAdmissionFacts } from "./rule";
 
@@ -32,7 +32,7 @@ export async function readUsersWithHosts(
   if (!previous || hasProxy(previous.spec) || !hasProxy(next.spec)) return {};
   const where = { namespaces: listAllowedNamespaces(next), reader };
   const { items } = await listResourcesForCluster<MySQLUser>("MySQLUser", next.metadata, where);
-  const users = items.filter(restrictsRemoteHosts);
+  const users = items.filter(needsClientAddresses);
   return { usersWithHosts: users.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`) };
 }
 

@@ -15,6 +15,7 @@ import { validateCharacterSet } from "../common/characterSets";
 import { findNewProblems } from "../common/newProblems";
 import { createCrossNamespaceRule } from "../common/crossNamespace";
 import { validateSingleOwner } from "../common/owner";
+import { deferUntilPromotion, describeReplicatedDeletion } from "../common/replicatedPlan";
 
 export interface DatabaseAdmissionFacts extends ReferencedClusterFacts {
   /** Other databases of the same cluster. */
@@ -85,6 +86,8 @@ function isReady({ status }: MySQLDatabase): boolean {
 }
 
 export function describeDatabaseDeletion(database: MySQLDatabase): ValidationProblem[] {
+  const replicated = describeReplicatedDeletion(database, `database ${getDatabaseName(database)}`);
+  if (replicated) return replicated;
   if (database.spec.deletionPolicy === "delete") return describeDrop(database);
   return [
     createPlanEntry([], `delete: only this resource; database ${getDatabaseName(database)} is kept in MySQL`),
@@ -119,7 +122,7 @@ export const databaseAdmission = createAdmissionHandlers(
     rules: [
       ...DATABASE_ADMISSION_RULES,
       (change) => findNewProblems(({ spec }) => validateCharacterSet(["spec"], spec), change),
-      describeDatabaseChange,
+      (change) => deferUntilPromotion(change.previous ?? {}, describeDatabaseChange(change)),
     ],
     readFacts: async ({ next }, reader) => {
       const cluster = await readReferencedCluster(next, reader);

@@ -51,6 +51,16 @@ test("reports that ensure: absent drops the database", async () => {
   ]);
 });
 
+test("announces no drop in a replica cluster", async () => {
+  const previous = { ...database({ deletionPolicy: "delete" }), status: { replicatedFrom: "retail/west" } };
+  expect(await getDeletionMessages(databaseAdmission, previous)).toEqual([
+    "plan: delete: only this resource, as long as the cluster is a replica; its source manages database orders",
+  ]);
+  expect(await admit(database({ ensure: "absent" }), { previous })).toEqual([
+    "plan: delete: database orders with all its tables (not before this replica cluster is promoted)",
+  ]);
+});
+
 test("requires an encrypted cluster for an encrypted database", async () => {
   expect(await admit(database({ encrypted: true }))).toEqual([
     "spec.encrypted: cluster shop has no spec.encryption; got true. Remove it, or use an encrypted cluster.",

@@ -5,6 +5,7 @@ import type { AdmissionReader } from "../common/reader";
 import {
   readTakenGatewayService,
   rejectCertificateBehindGateway,
+  rejectLimitsBehindGateway,
   rejectTakenGatewayService,
 } from "./account";
 import { validateUser } from "./admission";
@@ -60,4 +61,19 @@ test.each([
   const problems = rejectTakenGatewayService(user, { cluster, takenService }).map(formatValidationProblem);
   const rule = "spec.grants: need the binlog Service, whose name belongs to something else; got shop-binlog";
   expect(problems).toEqual(isRejected ? [expect.stringContaining(rule)] : []);
+});
+
+test.each([
+  { limits: { connections: 5 }, binlogAccess: undefined, isRejected: true },
+  { limits: { queriesPerHour: 5 }, binlogAccess: "gateway", isRejected: true },
+  { limits: { connections: 5 }, binlogAccess: "direct", isRejected: false },
+  { limits: { connections: 0, exempt: true }, binlogAccess: undefined, isRejected: false },
+])("a cdc account with $limits and $binlogAccess is rejected: $isRejected", ({ isRejected, ...fields }) => {
+  const spec = { cluster: "shop", grants: [{ scope: "*.*", preset: "cdc" }], ...fields };
+  const cluster = { metadata: { name: "shop", namespace: "retail" }, spec: {} };
+  const problems = rejectLimitsBehindGateway({ spec } as unknown as MySQLUser, cluster);
+  const message =
+    "spec.limits.connections: MySQL would count sessions through the binlog Service separately; got 5. Remove the limit, or set binlogAccess: direct.";
+  const expected = message.replace("connections", Object.keys(fields.limits)[0] ?? "");
+  expect(problems.map(formatValidationProblem)).toEqual(isRejected ? [expected] : []);
 });

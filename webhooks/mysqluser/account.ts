@@ -1,11 +1,13 @@
 import { MySQLUserDefaults } from "../../api/generated/mysqluser";
 import { findAccessDenial } from "../../api/kinds/access";
 import { getAccountName, listGrants, type MySQLUser } from "../../api/kinds/mysqluser";
-import { LABEL } from "../../api/kinds/labels";
 import type { KubernetesMetadata } from "../../api/kinds/metadata";
+import { belongsToCluster } from "../../api/kinds/nameConflict";
 import { resourceNames } from "../../api/kinds/names";
 import { createAdvice, rejectField, type FieldPath, type ValidationProblem } from "../../api/kinds/problem";
 import { isReservedAccount } from "../../api/kinds/reservedNames";
+import { isLocalHost, restrictsRemoteHosts } from "../../api/mysql/accountHosts";
+import { listResourceLimits } from "../../api/mysql/binlogAccount";
 import { mayReadBinlog } from "../../api/plan/privileges";
 import { canRunBinlogGateway } from "../../api/plan/services";
 import type { AdmissionChange } from "../common/admission";
@@ -52,23 +54,17 @@ export function validateAccountOwnership({
   });
 }
 
-/**
- * Whether the account admits only some remote clients. MySQL sees a proxy's address for all of them, so a host that
- * matches the proxy would admit everyone, and a proxy pod can get any address of the pod network.
- */
-export function restrictsRemoteHosts({ spec }: Pick<MySQLUser, "spec">): boolean {
-  const hosts: readonly string[] = spec.hosts ?? MySQLUserDefaults.hosts;
-  const canLogIn = spec.ensure !== "absent" && spec.locked !== true;
-  return canLogIn && !hosts.includes("%") && !hosts.every((host) => LOCAL_HOST.test(host));
-}
-
-const LOCAL_HOST = /^(localhost|127\.0\.0\.1|::1)$/i;
+/** A proxy pod can get any address of the pod network, so admission cannot tell which hosts would match it. */
+export const needsClientAddresses = ({ spec }: Pick<MySQLUser, "spec">): boolean =>
+  spec.ensure !== "absent" &&
+  spec.locked !== true &&
+  restrictsRemoteHosts(spec.hosts ?? MySQLUserDefaults.hosts);
 
 export function rejectHostsBehindProxy(
   user: MySQLUser,
   cluster: UserAdmissionFacts["cluster"],
 ): ValidationProblem[] {
-  if ((cluster?.spec?.proxy?.type ?? "none") === "none" || !restrictsRemoteHosts(user)) return [];
+  if ((cluster?.spec?.proxy?.type ?? "none") === "none" || !needsClientAddresses(user)) return [];
   return [
     rejectField(
       ["spec", "hosts"],
@@ -96,7 +92,7 @@ export async function readTakenGatewayService(
   const { name, namespace } = cluster.metadata;
   const service = resourceNames.binlog(name);
   const found = await reader.get<{ readonly metadata: KubernetesMetadata }>("Service", namespace, service);
-  return found && found.metadata.labels?.[LABEL.cluster] !== name ? service : undefined;
+  return found && !belongsToCluster(found.metadata, cluster.metadata) ? service : undefined;
 }
 
 export function rejectTakenGatewayService(
@@ -126,11 +122,28 @@ export function rejectCertificateBehindGateway(
   ];
 }
 
+export function rejectLimitsBehindGateway(
+  { spec }: MySQLUser,
+  cluster: UserAdmissionFacts["cluster"],
+): ValidationProblem[] {
+  if (spec.ensure === "absent" || !usesGateway(spec, cluster)) return [];
+  return listResourceLimits(spec.limits).map((name) =>
+    rejectField(
+      ["spec", "limits", name],
+      "MySQL would count sessions through the binlog Service separately",
+      {
+        got: spec.limits?.[name],
+        remedy: "Remove the limit, or set binlogAccess: direct.",
+      },
+    ),
+  );
+}
+
 /** Advice on settings that lock out the application, or that seem to lock it out and do not. */
 export function warnUnintendedAccess({ spec }: MySQLUser): ValidationProblem[] {
   const { hosts = MySQLUserDefaults.hosts, limits = {} } = spec;
   const advice = [
-    hosts.every((host) => LOCAL_HOST.test(host)) &&
+    hosts.every(isLocalHost) &&
       createAdvice(
         ["spec", "hosts"],
         "this account can log in only from inside the MySQL pods. For an application, add % or its network to hosts.",

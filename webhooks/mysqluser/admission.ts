@@ -17,6 +17,7 @@ import {
   readTakenGatewayService,
   rejectCertificateBehindGateway,
   rejectHostsBehindProxy,
+  rejectLimitsBehindGateway,
   rejectReservedAccountNames,
   rejectTakenGatewayService,
   validateAccountOwnership,
@@ -62,6 +63,7 @@ export const userAdmission = createAdmissionHandlers(
       ...USER_ADMISSION_RULES,
       (change) =>
         findNewProblems((user) => rejectCertificateBehindGateway(user, change.facts.cluster), change),
+      (change) => findNewProblems((user) => rejectLimitsBehindGateway(user, change.facts.cluster), change),
       (change) => findNewProblems((user) => rejectTakenGatewayService(user, change.facts), change),
       (change) => findNewProblems(warnUnintendedAccess, change),
       adviseOnGrants,

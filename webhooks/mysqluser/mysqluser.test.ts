@@ -9,6 +9,7 @@ import {
   createFakeReader,
 } from "../../test/samples/webhookResources";
 import { userAdmission } from "./admission";
+import { describeUserChange } from "./plan";
 
 const admit = getAdmissionMessages.bind(undefined, userAdmission);
 type Spec = Omit<MySQLUserSpec, "cluster">;
@@ -250,6 +251,14 @@ test.each<Spec>([{}, { deletionPolicy: "lock" }])(
     ]);
   },
 );
+
+test("an edit of a replica cluster's MySQLUser announces no drop before a promotion", () => {
+  const previous = { ...user({}), status: { phase: "Ready", replicatedFrom: "retail/west" } } as MySQLUser;
+  const next = user({ ensure: "absent" }) as MySQLUser;
+  expect(describeUserChange({ next, previous, facts: {} }).map(({ message }) => message)).toEqual([
+    expect.stringMatching(/^delete: account shop-api@% .* \(not before this replica cluster is promoted\)$/),
+  ]);
+});
 
 test("reports whether a deletion drops the accounts", async () => {
   const two = { name: "api", hosts: ["10.1.%", "10.2.%"] };

@@ -3,6 +3,7 @@ import { getAccountName, listGrants, type MySQLUser } from "../../api/kinds/mysq
 import { listRevokedPrivileges } from "../../api/plan/privileges";
 import { createPlanEntry, type ValidationProblem } from "../../api/kinds/problem";
 import type { AdmissionChange } from "../common/admission";
+import { deferUntilPromotion, describeReplicatedDeletion } from "../common/replicatedPlan";
 import { listUserAccounts, hasCreatedAccount } from "./account";
 import type { UserAdmissionFacts } from "./facts";
 
@@ -11,6 +12,10 @@ export function describeUserChange({
   previous,
 }: AdmissionChange<MySQLUser, UserAdmissionFacts>): ValidationProblem[] {
   if (previous === undefined || previous.spec.ensure === "absent") return [];
+  return deferUntilPromotion(previous, describeLostAccess(previous, next));
+}
+
+function describeLostAccess(previous: MySQLUser, next: MySQLUser): ValidationProblem[] {
   if (next.spec.ensure === "absent") return describeDroppedAccounts(previous);
   const hosts = listUserAccounts(previous).filter((one) => !listUserAccounts(next).includes(one));
   const roles = (previous.spec.roles ?? []).filter((role) => !next.spec.roles?.includes(role));
@@ -31,14 +36,8 @@ const describeLock = (user: MySQLUser): string =>
   `revoke: the logins and sessions of ${listUserAccounts(user).join(", ")}, by locking it`;
 
 export function describeUserDeletion(user: MySQLUser): ValidationProblem[] {
-  // The status can outlast a promotion, so the text states the condition.
-  if (user.status?.replicatedFrom !== undefined)
-    return [
-      createPlanEntry(
-        [],
-        `delete: only this resource, as long as the cluster is a replica; its source manages account ${getAccountName(user)}`,
-      ),
-    ];
+  const replicated = describeReplicatedDeletion(user, `account ${getAccountName(user)}`);
+  if (replicated) return replicated;
   if (user.spec.deletionPolicy === "lock" && user.spec.ensure !== "absent")
     return [createPlanEntry([], describeLock(user))];
   if (user.spec.deletionPolicy !== "retain") return describeDroppedAccounts(user);
@@ -49,8 +48,8 @@ export function describeUserDeletion(user: MySQLUser): ValidationProblem[] {
 
 function describeDroppedAccounts(user: MySQLUser): ValidationProblem[] {
   const { status } = user;
-  // Without a phase, the controller may be creating the accounts right now.
-  const isKnown = status?.phase !== undefined;
+  // Without a phase, the controller may be creating the accounts right now. A replica cluster reports no hosts.
+  const isKnown = status?.phase !== undefined && status.replicatedFrom === undefined;
   if (isKnown && !hasCreatedAccount(user))
     return [createPlanEntry([], "delete: only this resource, which has not created an account in MySQL")];
   const accounts = isKnown

@@ -157,15 +157,58 @@ test("a new resource takes over a closed namesake whose privileges its clients w
   expect(plan.problem).toBeUndefined();
 });
 
-test.each<[string, Partial<DesiredUser>, string, string | undefined]>([
-  ["has more privileges", { grants: [] }, "%", "shares its privileges on app.* with the clients of 10.%"],
-  ["is left out of an adoption", { ...READ_APP, adopt: true }, "%", "can still log in"],
-  ["adds nothing", READ_APP, "%", undefined],
-  ["has other clients", { grants: [], adopt: true }, "localhost", undefined],
-])("a namesake made with SQL that %s is left alone", (_, edit, host, problem) => {
-  const namesakes = buildAccounts({ ...READ_APP, hosts: [host] }, { owner: undefined });
+const LOCKED = "account options of 'api'@'10.%' updated";
+const WITHHELD = [LOCKED, "SELECT on `app`.* revoked from 'api'@'10.%'"];
+const NONE = { grants: [] };
+
+test.each<[string, Partial<DesiredUser>, Partial<DesiredUser>, string[], string | undefined]>([
+  [
+    "has more privileges",
+    NONE,
+    { hosts: ["%"] },
+    [LOCKED],
+    "shares its privileges on app.* with the clients of 10.%",
+  ],
+  ["has fewer privileges", READ_APP, { ...NONE, hosts: ["10.1.%"] }, WITHHELD, "would get the privileges"],
+  [
+    "has fewer privileges and is locked",
+    READ_APP,
+    { ...NONE, hosts: ["10.1.%"], locked: true },
+    [],
+    undefined,
+  ],
+  ["has fewer privileges and a wider host", READ_APP, { ...NONE, hosts: ["%"] }, [], undefined],
+  [
+    "is left out of an adoption",
+    { ...READ_APP, adopt: true },
+    { hosts: ["%"] },
+    ["'api'@'%' locked"],
+    "left it out",
+  ],
+  [
+    "a tenant asks to adopt",
+    { ...READ_APP, adopt: true, isTenant: true },
+    { hosts: ["%"] },
+    WITHHELD,
+    "is locked",
+  ],
+  ["adds nothing", READ_APP, { hosts: ["%"] }, [], undefined],
+  ["has other clients", { ...NONE, adopt: true }, { hosts: ["localhost"] }, [], undefined],
+])("denies shared access beside a namesake made with SQL that %s", (_, edit, other, changes, problem) => {
+  const namesakes = buildAccounts({ ...READ_APP, ...other }, { owner: undefined });
   const spec = { ...edit, hosts: ["10.%"] };
   const plan = planEdit(spec, spec, { namesakes });
-  expect(plan.changes).toEqual([]);
+  expect(plan.changes.map(({ description }) => description)).toEqual(changes);
   expect(plan.problem).toEqual(problem && expect.stringContaining(problem));
+});
+
+test("a tenant cannot add a host that would refuse the clients of a foreign namesake", () => {
+  const namesakes = buildAccounts(READ_APP, { owner: undefined });
+  const tenant = { ...NONE, isTenant: true, locked: true } as const;
+  const plan = planEdit(
+    { ...tenant, hosts: ["192.%"] },
+    { ...tenant, hosts: ["192.%", "10.%"] },
+    { namesakes },
+  );
+  expect(plan.changes).toEqual([]);
 });

@@ -8,15 +8,21 @@ import type { DeclaredResourcePlan } from "./resourcePlan";
 import { planAccountUpdate, planAccountCreation, planCompromise, planPasswordChanges } from "./changes";
 import { type MysqlAccountState, type ExistingMysqlAccount } from "./mysqlAccounts";
 import { normaliseAccountHosts, buildDesiredAccounts, type DesiredAccountContext } from "./desiredAccounts";
-import { describeNamesake, describeShadowedHosts, listSubstituteHosts } from "./overlappingHosts";
+import { describeShadowedHosts, findNamesakeConflict, listSubstituteHosts } from "./overlappingHosts";
 import { isOwnedBy, isSameNamespace, takesOverCopy } from "./ownership";
 import {
   applyBinlogAccess,
   buildStreamingAccount,
+  describeLimitsBehindGateway,
   needsStreamingAccounts,
   quoteStreamingAccount,
 } from "./streamingAccounts";
-import { planAccountDrop, planKeptDefiner, planKeptStreamingAccount } from "./surplusAccounts";
+import {
+  planAccountDrop,
+  planAccountLock,
+  planKeptDefiner,
+  planKeptStreamingAccount,
+} from "./surplusAccounts";
 
 export interface UserPlanContext extends DesiredAccountContext {
   readonly accounts: ReadonlyMap<string, ExistingMysqlAccount>;
@@ -43,12 +49,53 @@ export function planUserChanges(user: DesiredUser, context: UserPlanContext): De
   if (!present) return planAbsentUser(user, owned, context);
   const foreignAccount =
     user.isTenant && namesakes.find((one) => !owned.includes(one) && !isSameNamespace(one.owner, owner));
-  if (!foreignAccount) return planPresentUser(user, owned, context);
+  if (!foreignAccount) return planBesideNamesakes(user, namesakes, owned, context);
   // A session gets the database privileges of every account with its user name whose host matches the client.
-  const locked = planPresentUser({ ...user, locked: true, hashes: [] }, owned, context);
+  const locked = planLockedUser({ ...user, hashes: [], grants: [] }, owned, context);
   const effect = owned.length === 0 ? "was not created" : "is locked";
   const problem = `Account ${name} ${effect}, because it would share the privileges of ${name}@${foreignAccount.host}, which does not belong to this namespace. Choose another name.`;
   return { ...locked, problem };
+}
+
+/** Adds no host, because MySQL could prefer the new account to a namesake, and so refuse that one's clients. */
+function planLockedUser(
+  user: DesiredUser,
+  owned: readonly ExistingMysqlAccount[],
+  context: UserPlanContext,
+): DeclaredResourcePlan {
+  const hosts = normaliseAccountHosts(user).filter((host) =>
+    context.accounts.has(quoteAccount(user.name, host)),
+  );
+  return planPresentUser({ ...user, hosts, locked: true }, owned, context);
+}
+
+/** Changes another account only if the resource may adopt it. Otherwise the resource's own accounts give way. */
+function planBesideNamesakes(
+  user: DesiredUser,
+  namesakes: readonly ExistingMysqlAccount[],
+  owned: readonly ExistingMysqlAccount[],
+  context: UserPlanContext,
+): DeclaredResourcePlan {
+  const adopts = user.adopt && !user.isTenant && user.hashes.length > 0;
+  const conflicts = namesakes
+    .filter((one) => !owned.includes(one))
+    .flatMap((other) => {
+      const isDeclared = other.owner !== undefined && context.owners.has(other.owner);
+      return findNamesakeConflict(other, buildDesiredAccounts(user, context), { adopts, isDeclared }) ?? [];
+    });
+  if (conflicts.length === 0) return planPresentUser(user, owned, context);
+  const withholds = conflicts.some((one) => one.takesPrivileges);
+  const mustLock = withholds || conflicts.some((one) => one.givesPrivileges);
+  const plan = mustLock
+    ? planLockedUser({ ...user, grants: withholds ? [] : user.grants }, owned, context)
+    : planPresentUser(user, owned, context);
+  const locks = conflicts.flatMap((one) => (one.isLeftOut && planAccountLock(one.account)) || []);
+  const why = [
+    plan.problem,
+    ...conflicts.map(({ message }) => message),
+    mustLock && `Until then, this MySQLUser cannot log in${withholds ? " and has no privileges" : ""}.`,
+  ];
+  return { ...plan, changes: [...locks, ...plan.changes], problem: why.filter(Boolean).join(" ") };
 }
 
 /**
@@ -109,7 +156,7 @@ function planPresentUser(
     ...user.roles.flatMap((role) => checkRole(role) ?? []),
     ...plans.flatMap((one) => one.problem ?? []),
     ...describeShadowedHosts(user.name, hosts, closedHosts, context.prefersWiderCidr),
-    ...others.flatMap((other) => describeNamesake(other, desired, user)),
+    ...describeLimitsBehindGateway(user),
   ];
   const hasAllPasswords = mayCreate && desired.every((one) => hasPasswords(one, context));
   return {

@@ -2,9 +2,13 @@
  * Handles accounts with one user name whose hosts may match the same client. MySQL logs the client in to the first
  * of them even if it is locked, and gives the session the database privileges of any (docs/adr/0117). Pure.
  */
-import { formatCidrHost, hostMayShadow, hostsMayOverlap } from "../../../api/mysql/accountHosts";
-import { formatDeclaredScope, GLOBAL_SCOPE, scopeContainsScope } from "../../../api/mysql/scopes";
-import type { DesiredUser } from "../../../api/wire/users";
+import { formatCidrHost, hostMayShadow, hostsMayOverlap, isLocalHost } from "../../../api/mysql/accountHosts";
+import {
+  formatDeclaredScope,
+  formatExactDatabaseScope,
+  GLOBAL_SCOPE,
+  scopeContainsScope,
+} from "../../../api/mysql/scopes";
 import type { AccountName, ExistingMysqlAccount, MysqlAccountState } from "./mysqlAccounts";
 
 /**
@@ -43,26 +47,65 @@ export function describeShadowedHosts(
   });
 }
 
-/** Reports an account of another owner, or of none, through which the declared clients get more than the spec says. */
-export function describeNamesake(
+type ScopedPrivileges = readonly (readonly [scope: string, names: ReadonlySet<string>])[];
+
+/** Returns a scope in which a session of `account` would gain privileges. Global privileges are never shared. */
+function findGainedScope(account: MysqlAccountState, offered: ScopedPrivileges): string | undefined {
+  const has = (scope: string, name: string): boolean =>
+    [...account.privileges].some(([own, names]) => names.has(name) && scopeContainsScope(own, scope));
+  const [scope] =
+    offered.find(([one, names]) => one !== GLOBAL_SCOPE && [...names].some((name) => !has(one, name))) ?? [];
+  return scope && formatDeclaredScope(scope);
+}
+
+export interface NamesakeConflict {
+  readonly account: ExistingMysqlAccount;
+  /** The declared clients would get more than the spec says, so the declared accounts must be locked. */
+  readonly givesPrivileges: boolean;
+  /** Its own clients would get the declared privileges, so those must be withheld. */
+  readonly takesPrivileges: boolean;
+  /** An adoption has left it out, so it must be locked. */
+  readonly isLeftOut: boolean;
+  readonly message: string;
+}
+
+/**
+ * Compares the declared accounts with one that the resource does not own. If another MySQLUser declares that account,
+ * that one gives way when it would gain privileges. `adopts` means that the resource may take over the others.
+ */
+export function findNamesakeConflict(
   other: ExistingMysqlAccount,
-  desired: readonly MysqlAccountState[],
-  { adopt }: Pick<DesiredUser, "adopt">,
-): string[] {
-  const affected = desired.find(({ host }) => hostsMayOverlap(host, other.host));
-  if (!affected || desired.some(({ host }) => host === other.host)) return [];
-  const isDeclared = (scope: string, name: string): boolean =>
-    [...affected.privileges].some(([own, names]) => names.has(name) && scopeContainsScope(own, scope));
-  const [shared] =
-    [...other.privileges].find(
-      ([scope, names]) => scope !== GLOBAL_SCOPE && [...names].some((name) => !isDeclared(scope, name)),
-    ) ?? [];
-  if (shared === undefined && (!adopt || other.locked)) return [];
-  const effect =
-    shared === undefined
-      ? "can still log in"
-      : `shares its privileges on ${formatDeclaredScope(shared)} with the clients of ${affected.host}`;
-  return [
-    `Account ${other.user}@${other.host} does not belong to this MySQLUser, and ${effect}. Drop that account, or add its host to spec.hosts and set spec.adopt: true.`,
-  ];
+  declared: readonly MysqlAccountState[],
+  { adopts, isDeclared }: Readonly<Record<"adopts" | "isDeclared", boolean>>,
+): NamesakeConflict | undefined {
+  const overlapping = declared.filter(({ host }) => hostsMayOverlap(host, other.host));
+  const [affected] = overlapping;
+  if (!affected || declared.some(({ host }) => host === other.host)) return undefined;
+  const isLeftOut = adopts && !isDeclared && !other.isClosed;
+  const isRemote = !isLocalHost(other.host);
+  const hasClients = isRemote && !isDeclared && !isLeftOut && !other.locked;
+  const routines = other.routines.map(
+    (one) => [formatExactDatabaseScope(one.database), one.privileges] as const,
+  );
+  const given = isRemote ? findGainedScope(affected, [...other.privileges, ...routines]) : undefined;
+  const taken =
+    hasClients && overlapping.some(({ host }) => hostMayShadow(other.host, host))
+      ? findGainedScope(other, [...affected.privileges])
+      : undefined;
+  const effects = [
+    isLeftOut && "is locked because the adoption left it out",
+    given && `shares its privileges on ${given} with the clients of ${affected.host}`,
+    taken && `would get the privileges of this MySQLUser on ${taken}`,
+  ].filter(Boolean);
+  if (effects.length === 0) return undefined;
+  const remedy = isDeclared
+    ? `Change the name, hosts or grants of this MySQLUser or of ${other.owner}.`
+    : "Drop that account, or add its host to spec.hosts and set spec.adopt: true.";
+  return {
+    account: other,
+    givesPrivileges: given !== undefined,
+    takesPrivileges: taken !== undefined,
+    isLeftOut,
+    message: `Account ${other.user}@${other.host} does not belong to this MySQLUser, and ${effects.join(", and ")}. ${remedy}`,
+  };
 }

@@ -2,7 +2,7 @@
  * Plans how a declared user reads the binary log (docs/adr/0151). Its own accounts get the privilege only with
  * direct access. Otherwise each has a streaming account, which has the privilege and the account as its role. Pure.
  */
-import { getStreamingUsername, STREAM_PRIVILEGE } from "../../../api/mysql/binlogAccount";
+import { getStreamingUsername, listResourceLimits, STREAM_PRIVILEGE } from "../../../api/mysql/binlogAccount";
 import { quoteAccount } from "../../../api/mysql/quote";
 import { GLOBAL_SCOPE } from "../../../api/mysql/scopes";
 import { hasAdminPreset, mayReadBinlog } from "../../../api/plan/privileges";
@@ -40,11 +40,23 @@ export function applyBinlogAccess(
 }
 
 /** The gateway cannot present a client's certificate. */
-export const needsStreamingAccounts = (user: DesiredUser): boolean =>
+const usesGateway = (user: DesiredUser): boolean =>
   user.binlogAccess !== undefined &&
   user.binlogAccess !== "direct" &&
   user.require !== "x509" &&
   mayReadBinlog(listEffectiveGrants(user, {}));
+
+export const needsStreamingAccounts = (user: DesiredUser): boolean =>
+  usesGateway(user) && listResourceLimits(user.limits).length === 0;
+
+/** Admission rejects this, except in a stored resource and where the privilege comes from a role. */
+export function describeLimitsBehindGateway(user: DesiredUser): string[] {
+  const fields = listResourceLimits(user.limits).map((name) => `spec.limits.${name}`);
+  if (fields.length === 0 || !usesGateway(user)) return [];
+  return [
+    `Account ${user.name} cannot read the binary log through the binlog Service, because MySQL would count those sessions separately. Remove ${fields.join(" and ")}, or set spec.binlogAccess: direct.`,
+  ];
+}
 
 export const quoteStreamingAccount = ({ user, host }: AccountName): string =>
   quoteAccount(getStreamingUsername(user), host);

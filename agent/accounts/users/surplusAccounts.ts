@@ -13,16 +13,22 @@ import { planAccountUpdate } from "./changes";
 import type { ExistingMysqlAccount, MysqlAccountState } from "./mysqlAccounts";
 import { planRoleRevocation, withGrantees } from "./privilegeChanges";
 
+export function planAccountLock(account: ExistingMysqlAccount): DeclaredStateChange | undefined {
+  const name = quoteAccount(account.user, account.host);
+  const sql = `ALTER USER IF EXISTS ${name} ACCOUNT LOCK`;
+  return account.locked
+    ? undefined
+    : { sql, description: `${name} locked`, withdraws: withGrantees(account) };
+}
+
 export function planAccountDrop(account: ExistingMysqlAccount): DeclaredStateChange {
   const name = quoteAccount(account.user, account.host);
-  const withdraws = withGrantees(account);
-  // MySQL refuses to drop an account that mandatory_roles names.
-  const lock = { sql: `ALTER USER IF EXISTS ${name} ACCOUNT LOCK`, description: `${name} locked`, withdraws };
   return {
     sql: `DROP USER IF EXISTS ${name}`,
     description: `${name} dropped`,
-    withdraws,
-    fallback: account.locked ? undefined : lock,
+    withdraws: withGrantees(account),
+    // MySQL refuses to drop an account that mandatory_roles names.
+    fallback: planAccountLock(account),
   };
 }
 

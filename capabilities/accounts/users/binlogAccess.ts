@@ -2,7 +2,7 @@
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { getAccountName, listGrants } from "../../../api/kinds/mysqluser";
 import { resourceNames } from "../../../api/kinds/names";
-import { STREAM_PRIVILEGE } from "../../../api/mysql/binlogAccount";
+import { listResourceLimits, STREAM_PRIVILEGE } from "../../../api/mysql/binlogAccount";
 import { GLOBAL_SCOPE } from "../../../api/mysql/scopes";
 import { hasAdminPreset, hasOnlyReadPrivileges, mayReadBinlog } from "../../../api/plan/privileges";
 import { canRunBinlogGateway, getServiceMysqlPort, restrictsBinlogClients } from "../../../api/plan/services";
@@ -75,7 +75,8 @@ export function findBinlogAddress(
 }
 
 function usesGateway(user: UserResource, { spec, status }: MySQLCluster): boolean {
-  const { binlogAccess, require, roles = [] } = user.spec;
+  const { binlogAccess, require, roles = [], limits } = user.spec;
+  if (listResourceLimits(limits).length > 0) return false;
   if (binlogAccess === "direct" || require === "x509" || !canRunBinlogGateway(spec)) return false;
   const inherits = roles.length > 0 && status?.binlogAccounts?.gateway?.includes(getAccountName(user));
   return inherits === true || mayReadBinlog(listGrants(user.spec));

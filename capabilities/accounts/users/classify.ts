@@ -52,7 +52,9 @@ export function classifyAccountResources(
       const namesakes = otherResources.filter(isUserResource);
       const trusting = withTrustedNamespace(cluster, object);
       const lacksOnlyTrust = !findBlocker(object, trusting, { validators, otherResources });
-      rejections.set(getAccountResourceKey(object), { user: object, outcome, namesakes, lacksOnlyTrust });
+      const hasRejectedHosts = validators.user(object, cluster, []).some(({ path }) => path[1] === "hosts");
+      const rejection = { user: object, outcome, namesakes, lacksOnlyTrust, hasRejectedHosts };
+      rejections.set(getAccountResourceKey(object), rejection);
       open.push(object);
     } else if (outcome) blocked.push([object, outcome]);
     else open.push(object);

@@ -38,6 +38,8 @@ export interface ClusterAccountContext {
   readonly pendingLocks?: readonly DesiredUser[];
   /** Set if the proxies check passwords. It changes whenever the app or root Secret does. */
   readonly proxySecretVersions?: string;
+  /** A proxy decides whether a MySQLUser with restricted hosts is locked. */
+  readonly hasProxy?: boolean;
   /** MySQL Router may accept plain-text logins: it does so only with a user-supplied certificate. */
   readonly behindRouter?: true;
   /** Set while this is a replica cluster: the source, as in `status.replicaOf.source`. */

@@ -51,6 +51,19 @@ test("revokes what a stored MySQLUser may not have, even if its status was lost"
   );
 });
 
+test("locks a stored MySQLUser whose hosts a proxy would bypass, until the proxy is removed", async () => {
+  await createAccount({ grants: [READ], hosts: ["10.%"] });
+  harness.changeCluster({ allowedNamespaces: ["sales"], proxy: { type: "haproxy" } });
+  await harness.reconcile();
+  expect(sent()).toMatchObject({ locked: true, grants: PERMITTED });
+  expect(harness.describeStatus(USER)).toMatch(
+    /^Failed: spec.hosts: .* or remove the proxy\. Revoked .* all logins/,
+  );
+  harness.changeCluster({ allowedNamespaces: ["sales"] });
+  await harness.reconcile();
+  expect([sent()?.locked, harness.find(USER).status?.phase]).toEqual([false, "Ready"]);
+});
+
 test("does not claim a revocation while the cluster has no primary", async () => {
   await createAccount({ grants: [ESCALATION] });
   harness.controller.clusterRegistry.update("retail/shop", { caBundle: "CA", host: "shop", port: 3306 });
@@ -68,20 +81,6 @@ test("applies the password change, lock and drop of a rejected MySQLUser", async
   applyTenantUser({ grants: [ESCALATION], ensure: "absent" });
   await harness.reconcile();
   expect(sent()?.present).toBe(false);
-});
-
-test("an account with hosts behind a proxy keeps working, names the remedy, and follows withdrawals", async () => {
-  const hosts = ["10.1.%"];
-  harness.changeCluster({ allowedNamespaces: ["sales"], proxy: { type: "haproxy" } });
-  const hashes = await createAccount({ hosts, grants: [READ] });
-  await harness.reconcile();
-  expect(sent()).toMatchObject({ hosts, hashes, grants: PERMITTED, locked: false });
-  expect(harness.describeStatus(USER)).toMatch(
-    /^Failed: spec.hosts: .* Remove hosts .* or remove the proxy\./,
-  );
-  applyTenantUser({ hosts, grants: [] });
-  await harness.reconcile();
-  expect(sent()).toMatchObject({ hashes, grants: [] });
 });
 
 test("creates neither an account nor a Secret for a new MySQLUser that is rejected", async () => {

@@ -27,6 +27,8 @@ export interface UserRejection {
   readonly namesakes: readonly UserResource[];
   /** The spec would be accepted from a trusted namespace. */
   readonly lacksOnlyTrust: boolean;
+  /** `spec.hosts` cannot be enforced, so the account must admit nobody. */
+  readonly hasRejectedHosts: boolean;
 }
 
 /** Returns the resource with the spec that is applied. It must never be written back. */
@@ -39,7 +41,10 @@ export function restrictResource(
   const isTenant = !trustsNamespace(cluster, namespace);
   if (!isUserResource(object))
     return isTenant ? { ...object, spec: { ...object.spec, adopt: false } } : object;
-  const mustLock = isLockedOnDeletion(object) || !allowsNamespace(cluster, namespace);
+  const mustLock =
+    isLockedOnDeletion(object) ||
+    !allowsNamespace(cluster, namespace) ||
+    rejection?.hasRejectedHosts === true;
   if (!isTenant && !rejection && !mustLock) return object;
   const spec = {
     ...object.spec,
@@ -111,6 +116,7 @@ const listGrantItems = (grants: readonly MySQLUserGrant[]): string[] =>
 
 function listWithheld(stored: UserResource, restricted: UserResource): string[] {
   const [declared = [], permitted = []] = [stored, restricted].map(({ spec }) => [
+    ...(spec.locked ? [] : ["all logins, by locking it"]),
     ...listGrantItems(listGrants(spec)),
     ...(spec.roles ?? []).map((role) => `role ${role}`),
   ]);

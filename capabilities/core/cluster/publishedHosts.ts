@@ -2,11 +2,10 @@
  * Keeps the addresses of other applications' Services out of Secrets and statuses. A client would otherwise send
  * its password there.
  */
-import { LABEL } from "../../../api/kinds/labels";
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
+import { belongsToCluster } from "../../../api/kinds/nameConflict";
 import type { KubeObjectCache } from "../../../lib/kube/cache";
-import { findForeignObject } from "../../../lib/kube/foreign";
-import { buildClusterOwnerReference, type KubeObject } from "../../../lib/kube/objects";
+import type { KubeObject } from "../../../lib/kube/objects";
 import type { KubeClient } from "../../../lib/kube/port";
 
 export interface ServiceLookupContext {
@@ -21,14 +20,12 @@ export async function findTakenServices(
   services: readonly string[],
 ): Promise<string[]> {
   const { namespace = "" } = cluster.metadata;
-  const labels = { [LABEL.cluster]: cluster.metadata.name };
-  const ownerReferences = [buildClusterOwnerReference(cluster)];
   const taken = services.map(async (name) => {
     const ref = { apiVersion: "v1", kind: "Service", namespace, name };
     // The applier determines the Service's owner from the same sources.
     const cached = cache?.isNamespaceSynced(namespace) ? cache.get(ref) : undefined;
     const stored = cached ?? (await kube.get<KubeObject>(ref));
-    return findForeignObject(stored, { metadata: { name, labels, ownerReferences } }, "no pod") ? [name] : [];
+    return stored && !belongsToCluster(stored.metadata, cluster.metadata) ? [name] : [];
   });
   return (await Promise.all(taken)).flat();
 }

@@ -155,6 +155,16 @@ export const ACCOUNT_REJECTION_ROWS: readonly AdmissionDocRow[] = [
       "spec.grants: need the binlog Service, whose name belongs to something else; got streamed-binlog. Delete that Service, or set binlogAccess: direct.",
   },
   {
+    description: "connection or hourly limits for an account that uses the binlog Service",
+    existing: [clusterFixture()],
+    create: resourceFixture("MySQLUser", {
+      grants: [{ scope: "*.*", preset: "cdc" }],
+      limits: { connections: 5 },
+    }),
+    expectedMessage:
+      "spec.limits.connections: MySQL would count sessions through the binlog Service separately; got 5. Remove the limit, or set binlogAccess: direct.",
+  },
+  {
     description: "restricted hosts in a cluster with a [proxy](proxies.md#client-addresses)",
     existing: [clusterFixture({ proxy: { type: "haproxy" } }, { name: "proxied" })],
     create: resourceFixture("MySQLUser", { cluster: "proxied", hosts: ["10.1.%"] }),

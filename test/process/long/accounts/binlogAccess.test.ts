@@ -209,10 +209,18 @@ test.each(["audited", "audited-with-a-very-long-name"])(
   },
 );
 
-test("a user's connection limit applies through the gateway", async () => {
-  await apply("single", { grants: CDC, limits: { connections: 1 } });
-  await logIn("single", { stream });
+test("a user's connection limit counts its direct sessions and those through the gateway together", async () => {
+  await apply("single", { grants: CDC });
+  controller.applyUser("single", { grants: CDC, limits: { connections: 1 } });
+  await until("the remedy", () =>
+    JSON.stringify(controller.find("MySQLUser", "single")?.status).includes("Remove spec.limits.connections"),
+  );
+  const session = await logIn("single", { stream });
+  await expect(session.query("SHOW REPLICAS")).rejects.toMatchObject({ errno: NEEDS_PRIVILEGE });
   await expect(logIn("single", { stream })).rejects.toThrow();
+  await expect(logIn("single", at(primary))).rejects.toThrow(/max_user_connections/);
+  await apply("single", { grants: CDC });
+  await (await logIn("single", { stream })).query("SHOW REPLICAS");
 });
 
 test("a namesake that was created with SQL does not get the streaming account", async () => {
