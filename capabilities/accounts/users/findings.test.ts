@@ -39,6 +39,16 @@ test("a user whose grant waits for its table is Ready with one warning, and is p
   expect(harness.find(USER).status).not.toHaveProperty("waitingGrants");
 });
 
+test("a user whose password Secret is missing is Stalled, with the remedy", async () => {
+  harness.applyUser("api", { password: { secretName: "missing" } });
+  await harness.reconcile();
+  expect(harness.find(USER).status?.conditions?.[1]).toMatchObject({
+    type: "Stalled",
+    status: "True",
+    reason: "SecretMissing",
+  });
+});
+
 test("a blocked change is Pending and not Stalled, and names the blocker", async () => {
   expect(await report({ state: "blocked", why: "Session 7 holds a lock." })).toBe(3_000);
   expect(harness.describeStatus(USER)).toBe("Pending: Session 7 holds a lock.");

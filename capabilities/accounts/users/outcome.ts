@@ -67,13 +67,20 @@ export const buildApiFailureOutcome = (
   ...(reason !== "Unreachable" && { isStuck: true }),
 });
 
-/** A Service that belongs to another application stays until the user deletes it. */
+/** These last until the user changes a Secret or deletes a Service. */
+const STUCK_REASONS: readonly ConditionReason[] = [
+  "SecretMissing",
+  "SecretOutdated",
+  "PasswordCompromised",
+  "NameTaken",
+];
+
 export const buildSecretProblemOutcome = (
   object: AccountResource,
   { reason, message }: SecretProblem,
 ): AccountReconcileOutcome => ({
   ...buildPendingOutcome(object, reason, message),
-  ...(reason === "NameTaken" && { isStuck: true }),
+  ...(STUCK_REASONS.includes(reason) && { isStuck: true }),
 });
 
 export function buildOutcomeFromAgentState(
@@ -156,9 +163,12 @@ export function buildAccountResourceStatus(
   const { status = {}, metadata } = object;
   const isGood = reason === HEALTHY_REASON;
   const text = message.slice(0, MAX_MESSAGE_LENGTH);
+  const idleMessage = isGood
+    ? "No manual action is needed."
+    : "The Ready condition says what this resource is waiting for.";
   const stuck: ConditionFinding = isStuck
     ? { type: "Stalled", status: "True", reason, message: text }
-    : { type: "Stalled", status: "False", reason: HEALTHY_REASON, message: "No manual action is needed." };
+    : { type: "Stalled", status: "False", reason: HEALTHY_REASON, message: idleMessage };
   const findings: readonly ConditionFinding[] = [
     { type: "Ready", status: isGood ? "True" : "False", reason, message: text },
     stuck,
