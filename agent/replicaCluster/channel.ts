@@ -14,6 +14,8 @@ export interface SiteChannelState {
   /** True if the channel is connected and recently received transactions have been applied. */
   readonly isCaughtUp: boolean;
   readonly lagMs?: number;
+  /** As in the site status (progress.ts). */
+  readonly isLagUnverified?: true;
   /** True if a replication thread has stopped and will not restart automatically. */
   readonly isThreadStopped: boolean;
   readonly isApplierStopped: boolean;

@@ -82,6 +82,7 @@ export class ReplicationProgress {
       ...channel,
       isCaughtUp: isHealthy && lagMs <= MAX_CAUGHT_UP_LAG_MS + channel.delayMs,
       lagMs: isHealthy || lagMs > 0 ? lagMs : undefined,
+      ...(!isVerified && { isLagUnverified: true }),
       problem,
       ...this.classifyFailures(),
       missingGtids: this.findMissing(channel),

@@ -65,6 +65,7 @@ function buildReplicaStatus(
   return {
     isCurrent: phase.kind === SITE_PHASE.replica && channel?.isCaughtUp === true,
     lagMs: archive ? hasUntil && Math.max(0, wallClockMs - hasUntil) : channel?.lagMs,
+    ...(!archive && channel?.isLagUnverified && { isLagUnverified: true }),
     backlog: channel?.backlog,
     sourceVersion: input.sourceVersion,
     problem: problem ?? channel?.problem,

@@ -210,6 +210,8 @@ export const SITE_STATUS_SCHEMA = objectSchema({
   isCurrent: maybe(booleanSchema),
   /** The replication lag behind the writer. Absent if unknown. */
   lagMs: maybe(countSchema),
+  /** The lag may be any amount higher, because this leader has not yet reached a position that it saw at the source. */
+  isLagUnverified: maybe(booleanSchema),
   /** The number of transactions received but not yet applied. */
   backlog: maybe(countSchema),
   /** The MySQL version that wrote the last binary log received from a source cluster. */

@@ -309,6 +309,17 @@ describe("a replica cluster", () => {
     expect(one.drain.isStale).toBe(true);
   });
 
+  test("serves no reads from new agents until its lag has been verified against the source", async () => {
+    setIntent({ site: {}, maxLagMs: 3_600_000 });
+    primary.site = { ...follow(500), isLagUnverified: true };
+    primary.drain = primary.startAgent();
+    await run(1_000);
+    expect(primary.drain.isStale).toBe(true);
+    follow(500);
+    await run(1_000);
+    expect(primary.drain.isStale).toBe(false);
+  });
+
   test.each([{ delayMs: 3_600_000 }, { isArchiveOnly: true }])(
     "keeps serving if it lags on purpose: %j",
     async (site) => {

@@ -10,9 +10,17 @@ import type { ReaderEviction, ReaderEvictionOptions } from "../../mysqld/clients
 import type { AgentLogger } from "../../runtime/log";
 import type { EndpointPublishTarget } from "../publish";
 import { listFreshPools } from "../publish/selectEndpoints";
-import { readSourceLagMs, recordPrimaryGtids, updateStaleness, type Staleness } from "./staleness";
+import {
+  lagsOnPurpose,
+  readSourceLagMs,
+  recordPrimaryGtids,
+  updateStaleness,
+  type Staleness,
+} from "./staleness";
 
 const REPEAT_MS = 1_000;
+/** Data of unknown age counts as a year old. The figure is finite because it is sent to the replicas. */
+const UNKNOWN_AGE_MS = 365 * 24 * 3_600_000;
 /**
  * The leader writes a slice within a second, and a probe confirms the new routes. Stale reads are worse than failed
  * logins, so the readers are moved after this time even if that has not happened.
@@ -71,7 +79,7 @@ export class StaleReplicaDrain {
   /** How far this cluster's primary is behind its source, as last measured or reported. */
   sourceLagMs = 0;
   /** When the cluster was last known to have all of its source's transactions. It outlasts a failover. */
-  private sourceCurrentAt: number;
+  private sourceCurrentAt: number | undefined;
   private staleness: Staleness;
   private hadCaughtUp = false;
   private plan: ReaderPlan | undefined;
@@ -80,7 +88,6 @@ export class StaleReplicaDrain {
   private readonly nextAt: Record<Step, number> = { ask: 0, checkRoutes: 0, enforce: 0 };
 
   constructor(private readonly dependencies: StaleReplicaDependencies) {
-    this.sourceCurrentAt = dependencies.now();
     this.staleness = { missing: [], contactAt: dependencies.now() };
   }
 
@@ -114,13 +121,13 @@ export class StaleReplicaDrain {
   }
 
   private measure(executedGtids: string, isPrimary: boolean): void {
-    const { self, mysql, canCommit, intent, now } = this.dependencies;
+    const { self, mysql, intent, now } = this.dependencies;
     const { lagMs = 0, writerLagMs = 0 } = mysql.snapshot();
     const { members = [], maxLagMs = Infinity, writers } = intent() ?? {};
     const { delayMs = 0 } = members.find(({ name }) => name === self.instance) ?? {};
     const at = now();
     if (isPrimary) this.staleness = recordPrimaryGtids(this.staleness, at, undefined);
-    if (canCommit()) this.measureSourceLag();
+    this.measureSourceLag();
     this.staleness = updateStaleness(this.staleness, {
       at,
       maxLagMs,
@@ -133,11 +140,15 @@ export class StaleReplicaDrain {
   }
 
   private measureSourceLag(): void {
-    const { mysql, intent, now } = this.dependencies;
-    const [site, source] = [mysql.snapshot().site, intent()?.site];
+    const { mysql, canCommit, intent, now } = this.dependencies;
+    const [{ site, offline }, source] = [mysql.snapshot(), intent()?.site];
+    // A new agent leaves an open replica in its Services until the primary has answered.
+    const isUnknown = this.sourceCurrentAt === undefined && (canCommit() || offline === true);
+    if (isUnknown && source !== undefined && !lagsOnPurpose(source)) this.recordSourceLag(UNKNOWN_AGE_MS);
     // A leader reports no site while its role is changing.
-    if (site === undefined && source !== undefined) return;
-    this.recordSourceLag(readSourceLagMs(site, source) ?? now() - this.sourceCurrentAt);
+    if (!canCommit() || (site === undefined && source !== undefined)) return;
+    const sinceCurrentMs = this.sourceCurrentAt === undefined ? UNKNOWN_AGE_MS : now() - this.sourceCurrentAt;
+    this.recordSourceLag(readSourceLagMs(site, source, sinceCurrentMs));
   }
 
   private recordSourceLag(lagMs: number): void {

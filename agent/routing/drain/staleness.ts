@@ -64,15 +64,19 @@ export function updateStaleness(before: Staleness, observation: StalenessObserva
   return { ...before, missing, lagMs: ownMs, staleMs: isFresh ? undefined : ageMs, isCutOff };
 }
 
+export const lagsOnPurpose = (source: ClusterIntent["site"]): boolean =>
+  (source?.delayMs ?? 0) > 0 || source?.isArchiveOnly === true;
+
 /**
- * Returns how far a primary is behind its source. That is 0 for a cluster that accepts writes or lags on
- * purpose, and undefined while the source cannot be reached.
+ * Returns how far a primary is behind its source. That is 0 for a cluster that accepts writes or lags on purpose.
+ * While the lag cannot be measured, it is `sinceCurrentMs`, the time since the cluster was known to be current.
  */
 export function readSourceLagMs(
-  site: Pick<SiteReplicationStatus, "phase" | "lagMs"> | undefined,
+  site: Pick<SiteReplicationStatus, "phase" | "lagMs" | "isLagUnverified"> | undefined,
   source: ClusterIntent["site"],
-): number | undefined {
+  sinceCurrentMs: number,
+): number {
   const isReplicaCluster = site?.phase === SITE_PHASE.replica || site?.phase === SITE_PHASE.rejoining;
-  const lagsOnPurpose = (source?.delayMs ?? 0) > 0 || source?.isArchiveOnly === true;
-  return isReplicaCluster && !lagsOnPurpose ? site.lagMs : 0;
+  if (!isReplicaCluster || lagsOnPurpose(source)) return 0;
+  return site.isLagUnverified === true ? sinceCurrentMs : (site.lagMs ?? sinceCurrentMs);
 }

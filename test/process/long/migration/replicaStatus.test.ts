@@ -1,9 +1,10 @@
-/** The status of a cluster that replicates from a real MySQL 8.0, while its applier or its source fails. */
+/** The status and the read Service of a cluster that replicates from a real MySQL 8.0, while its applier or its source fails. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { connectToMysqld } from "../../../../agent/mysqld/connections/connect";
+import { readEndpointSliceFile } from "../../../../agent/routing/publish";
 import { EXTERNAL_SERVER_ID } from "../../../../api/wire/externalServer";
 import type { SiteReplicationStatus } from "../../../../api/wire/site";
 import type { BackupJobProcess } from "../../../kit/backup/backupJob";
@@ -25,6 +26,26 @@ let source: ExternalTestServer;
 let cluster: LoopbackCluster;
 let primary: LoopbackInstance;
 let link: BackupJobProcess;
+/** The most endpoints that the read Service had before the cluster had reached its source. */
+let earlyEndpoints: number;
+
+const countReadEndpoints = async (): Promise<number> =>
+  (await readEndpointSliceFile(cluster.publishDirectory, "replicas"))?.endpoints.length ?? 0;
+
+const waitForReadEndpoints = (count: number) =>
+  waitUntil(`${count} read endpoints`, async () => (await countReadEndpoints()) === count, LIMIT_MS);
+
+/** Returns the most endpoints that the read Service has until five seconds after the cluster has a primary. */
+async function watchReadEndpoints(): Promise<number> {
+  let most = 0;
+  let endsAt = Infinity;
+  const started = cluster
+    .waitForPrimary({ limitMs: LIMIT_MS, ready: 1 })
+    .finally(() => (endsAt = performance.now() + 5_000));
+  for (; performance.now() < endsAt; await sleep(20)) most = Math.max(most, await countReadEndpoints());
+  primary = await started;
+  return most;
+}
 
 async function waitForStatus(
   description: string,
@@ -51,6 +72,8 @@ const changeReplicaOnly = async (statement: string): Promise<void> =>
 beforeAll(async () => {
   const site = { clusterId: EXTERNAL_SERVER_ID, host: "127.0.0.1", port: PORTS.link, begins: true };
   cluster = await LoopbackCluster.start({ members: 1, subnet: 146, site, ...RELAXED_FAILOVER_TIMING });
+  await cluster.putIntent({ maxLagMs: 3_600_000 });
+  earlyEndpoints = await watchReadEndpoints();
   source = await ExternalTestServer.start("8.0", {
     directory: join(directory, "source"),
     port: PORTS.source,
@@ -76,7 +99,6 @@ beforeAll(async () => {
       owner: TEST_MYSQL_ACCOUNTS.app.username,
     },
   });
-  primary = await cluster.waitForPrimary({ limitMs: LIMIT_MS, ready: 1 });
   await waitUntil("the table", () => primary.sql("TABLE shop.cards").then(() => true), LIMIT_MS);
   await waitForStatus("replication", ({ isCurrent }) => isCurrent === true);
 }, 600_000);
@@ -123,9 +145,32 @@ test("names the cause of a failed DDL statement", async () => {
   await waitForStatus("recovery", ({ isCurrent }) => isCurrent === true);
 });
 
+test("the read Service is empty until the cluster has first caught up, however large maxLag is", async () => {
+  expect(earlyEndpoints).toBe(0);
+  await waitForReadEndpoints(1);
+});
+
+test("the read Service is empty while the cluster lags behind its source, also after a restart", async () => {
+  await cluster.putIntent({ maxLagMs: 6_000 });
+  await changeReplicaOnly("INSERT INTO shop.cards (number) VALUES ('blocked')");
+  await source.run([
+    "INSERT INTO shop.cards (number) VALUES ('blocked')",
+    "INSERT INTO shop.cards (number) VALUES ('newest')",
+  ]);
+  await waitForReadEndpoints(0);
+  await primary.terminate(LIMIT_MS);
+  await primary.start();
+  expect(await watchReadEndpoints()).toBe(0);
+
+  await changeReplicaOnly("DELETE FROM shop.cards WHERE number = 'blocked'");
+  await waitForReadEndpoints(1);
+  expect(await primary.sql("SELECT 1 FROM shop.cards WHERE number = 'newest'")).toHaveLength(1);
+}, 300_000);
+
 test("is not current while the link is up and the source is down", async () => {
   await source.close();
   await waitForStatus("the error", ({ problem }) => problem !== undefined);
   for (const status of await sampleStatus())
     expect(status).toMatchObject({ isCurrent: false, problem: expect.any(String) });
+  await waitForReadEndpoints(0);
 });
