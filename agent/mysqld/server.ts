@@ -26,6 +26,7 @@ import { AdminSocketRelay } from "./connections/adminSocket";
 import { liftConnectionLimit, liftThroughAdminInterface } from "./connections/connectionLimitLift";
 import { FlushProxy } from "./connections/flushProxy";
 import { MysqlConnectionKiller } from "./connections/kills";
+import { installFileRules } from "../../lib/keyring/fileRules";
 import { KeyringManager } from "../../lib/keyring/manager";
 import { buildEncryptionOptions } from "../../lib/keyring/options";
 import {
@@ -356,7 +357,9 @@ export class MysqldServer {
   async launch(kind: "serve" | "initialise", requestedArgs: readonly string[]): Promise<void> {
     const { command: commandLine, args } = await this.buildCommandLine(kind, requestedArgs);
     const [command = "", ...leading] = commandLine;
-    const { socket } = this.options.paths;
+    const { socket, runDirectory } = this.options.paths;
+    const { encryption } = this.options;
+    const hasFileRules = kind === "serve" && encryption?.temporary !== undefined && encryption.binlog;
     this.requiredAcks = -1;
     this.quiesced = this.hasAgentLoggedIn = this.isStartupComplete = false;
     this.certificates = {};
@@ -368,7 +371,7 @@ export class MysqldServer {
       kind,
       command,
       args: [...leading, ...args],
-      env: this.options.environment ?? {},
+      env: { ...this.options.environment, ...(hasFileRules && installFileRules(runDirectory)) },
       remove,
     });
     this.pid = state.pid;

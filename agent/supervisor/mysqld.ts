@@ -132,7 +132,7 @@ export class MysqldChildProcess {
       env: {
         ...process.env,
         ...request.env,
-        ...this.buildPreloadEnv(request.kind),
+        ...this.buildPreloadEnv(request),
         MYSQLD_PARENT_PID: String(process.pid),
       },
       stdio: ["ignore", "pipe", "pipe", "pipe"],
@@ -173,22 +173,25 @@ export class MysqldChildProcess {
     this.log(`mysqld started, pid ${pid} (${request.kind})`);
   }
 
-  /**
-   * The holder goes after the libraries that the pod's environment preloads, because some of those must be
-   * first.
-   */
-  private buildPreloadEnv(kind: MysqldRunKind): NodeJS.ProcessEnv {
+  /** Porpoise's libraries go after those that the pod's environment preloads, because some of those must be first. */
+  private buildPreloadEnv({ kind, env }: StartMysqldRequest): NodeJS.ProcessEnv {
+    const libraries = [process.env["LD_PRELOAD"], env["LD_PRELOAD"], this.claimMemoryHolder(kind)].filter(
+      Boolean,
+    );
+    return libraries.length === 0 ? {} : { LD_PRELOAD: libraries.join(":") };
+  }
+
+  private claimMemoryHolder(kind: MysqldRunKind): string | undefined {
     const { memoryHolderPath } = this.options;
-    if (memoryHolderPath === undefined || kind !== "serve") return {};
+    if (memoryHolderPath === undefined || kind !== "serve") return undefined;
     this.memoryHolderCount += 1;
     if (this.memoryHolderCount > MAX_HOLDERS) {
       this.log(
         `mysqld has been started more than ${MAX_HOLDERS} times in this container; until the pod is restarted, clients will take longer to notice a crash`,
       );
-      return {};
+      return undefined;
     }
-    const { LD_PRELOAD: others } = process.env;
-    return { LD_PRELOAD: others ? `${others}:${memoryHolderPath}` : memoryHolderPath };
+    return memoryHolderPath;
   }
 
   /** Returns false if mysqld is not running. */

@@ -19,6 +19,10 @@ const REMEDIES: readonly (readonly [pattern: RegExp, remedy: string])[] = [
     "If the statement is GRANT ALL ON *.*, grant ALL on a database or list the privileges, because no account may have them all.",
   ],
   [/^ERROR 1396 .*CREATE USER failed/, "The account already exists: use CREATE USER IF NOT EXISTS."],
+  [
+    /^ERROR 1030 .*error 168 /,
+    "If the table is in the mysql database of an encrypted cluster, create it in another database.",
+  ],
   [/^ERROR 1193 /, "This MySQL version does not have that variable: remove the line."],
 ];
 

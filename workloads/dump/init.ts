@@ -59,7 +59,10 @@ export async function initialiseFromSql(
   if ((await readRestoreMarker(target, dependencies.progress))?.path === PATH) return;
   await assertVolumeEmpty(data);
   const files = (await Promise.all(sql.map((source) => listSqlFiles(source, dependencies.store)))).flat();
-  const mysqld = buildJobMysqldConfig(config, dependencies.signal, dependencies.progress);
+  const mysqld = {
+    ...buildJobMysqldConfig(config, dependencies.signal, dependencies.progress),
+    runsUserSql: true,
+  };
   dependencies.progress.startPhase("loading");
   const version = await readMysqldBinaryVersion(mysqld);
   await createDatadirFromSql(

@@ -14,6 +14,7 @@ import { UNKNOWN_ACCOUNT_ERRORS } from "../../api/mysql/loginErrors";
 import type { BackupJobConfig } from "../../api/wire/backups";
 import { getErrorMessage } from "../../utils/errorMessage";
 import { summariseStartFailure } from "../../api/wire/startFailure";
+import { installFileRules } from "../../lib/keyring/fileRules";
 import { KeyringManager, type MemberEncryptionConfig } from "../../lib/keyring/manager";
 import { buildEncryptionOptions } from "../../lib/keyring/options";
 import { isDatadirEncrypted } from "../../lib/keyring/volume";
@@ -36,6 +37,8 @@ export interface JobMysqldConfig {
   readonly encryption?: MemberEncryptionConfig;
   /** A memory-backed folder for temporary files and tables. Without it, they are on disk. */
   readonly temporaryFolder?: string | undefined;
+  /** The statements come from the user, and could create a plain table in the `mysql` database. */
+  readonly runsUserSql?: boolean;
   /** Receives the progress of checks of the server's tables and pages. */
   readonly progress?: JobProgressTracker;
   /** Replaces START_IDLE_MS in tests. */
@@ -297,7 +300,9 @@ export class JobMysqld {
       // A data option may come from another series.
       .map(([name, value]) => `--${isDataOption(name) ? "loose-" : ""}${name.replaceAll("_", "-")}=${value}`);
     const fixedArgs = [`--pid-file=${join(runDirectory, "pid")}`, "--log-error-verbosity=1"];
+    const hasFileRules = config.runsUserSql === true && temporaryFolder !== undefined && !isNew;
     const child = spawn(file, [...leading, "--no-defaults", ...args, ...fixedArgs], {
+      env: { ...process.env, ...(hasFileRules && installFileRules(runDirectory)) },
       stdio: ["ignore", "ignore", "pipe"],
       signal,
       killSignal: "SIGKILL",

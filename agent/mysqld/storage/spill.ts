@@ -2,7 +2,7 @@
  * Limits the temporary files of large sorts and transactions. They are on the data volume, because on the
  * node's disk they could get the pod evicted. mysqld does not limit them, and a full volume stops all
  * commits. They may therefore use only as much space as remains free; a statement that exceeds that is
- * killed. An encrypted member has them in memory, where a full directory fails large commits.
+ * killed. An encrypted member has only its binary log caches there, and the other files in memory (fileRules.c).
  */
 import { readdir, readFile, readlink, stat } from "node:fs/promises";
 import { join } from "node:path";
@@ -26,7 +26,7 @@ const MIN_GROWTH_BYTES = 2 ** 20;
  * Measuring the temporary files takes milliseconds, so it is done only after free space drops by this much.
  */
 const STEP_BYTES = 64 * 2 ** 20;
-/** This much of a directory in memory is kept free for commits and for replication. */
+/** This much of a directory in memory is kept free for other sessions and for replication. */
 const MIN_FREE_MEMORY_SHARE = 1 / 4;
 const BLOCK_BYTES = 512;
 const QUERY_TIMEOUT_MS = 2_000;
@@ -75,28 +75,38 @@ export function selectTemporarySpaceOffender(
   return writer && { id: writer.id, scope: "QUERY" };
 }
 
-const getTemporaryDirectory = ({ options }: MysqldServer): string =>
-  options.encryption?.temporary?.directory ?? getMysqldTmpdir(options.paths);
+/** A directory with temporary files. `bytes` is its capacity if it is in memory. */
+interface WatchedSpace {
+  readonly directory: string;
+  readonly bytes?: number;
+  readonly hasTemporaryTables: boolean;
+}
 
-/** Enforces the limit for as long as the agent runs. Errors are logged. */
+/** Enforces the limits for as long as the agent runs. Errors are logged. */
 export function limitTemporaryFiles(server: MysqldServer): void {
+  const memory = server.options.encryption?.temporary;
+  // The data directory is on the same volume, but may be missing while mysqld initialises it.
+  watchSpace(server, { directory: getMysqldTmpdir(server.options.paths), hasTemporaryTables: !memory });
+  if (memory) watchSpace(server, { ...memory, hasTemporaryTables: true });
+}
+
+function watchSpace(server: MysqldServer, space: WatchedSpace): void {
   let seenFree = 0;
   let busy = false;
   let dueAt = 0;
   const check = async (): Promise<void> => {
-    const { runningPid: pid, options } = server;
+    const { runningPid: pid } = server;
     if (pid === undefined) return;
-    // The data directory is on the same volume, but may be missing while mysqld initialises it.
-    const free = await readFreeDiskBytes(getTemporaryDirectory(server));
+    const free = await readFreeDiskBytes(space.directory);
     dueAt = performance.now() + Math.min(MAX_CHECK_INTERVAL_MS, free / 4 / MAX_BYTES_PER_MS);
-    const memory = options.encryption?.temporary;
-    if (memory) return free < memory.bytes * MIN_FREE_MEMORY_SHARE ? killOffender(server, pid) : undefined;
+    if (space.bytes !== undefined)
+      return free < space.bytes * MIN_FREE_MEMORY_SHARE ? killOffender(server, pid, space) : undefined;
     if (free > seenFree - STEP_BYTES) {
       seenFree = Math.max(seenFree, free);
       return;
     }
     seenFree = free;
-    if ((await measureTemporaryBytes(server, pid)) > free) await killOffender(server, pid);
+    if ((await measureTemporaryBytes(server, pid, space)) > free) await killOffender(server, pid, space);
   };
   pollOnSharedTimer(() => {
     if (busy || performance.now() < dueAt) return;
@@ -111,18 +121,19 @@ export function limitTemporaryFiles(server: MysqldServer): void {
   });
 }
 
-async function killOffender(server: MysqldServer, pid: number): Promise<void> {
-  const before = await takeSample(server, pid);
+async function killOffender(server: MysqldServer, pid: number, space: WatchedSpace): Promise<void> {
+  const before = await takeSample(server, pid, space);
   for (const pauseMs of SAMPLE_PAUSES_MS) {
     await sleep(pauseMs);
-    const after = await takeSample(server, pid);
+    const after = await takeSample(server, pid, space);
     if (after.bytes < before.bytes - STEP_BYTES) return; // The space has been released.
     const found = selectTemporarySpaceOffender(before, after);
     if (found === undefined) continue;
     await server.session("spill").query(`KILL ${found.scope} ${found.id}`, QUERY_TIMEOUT_MS);
-    const message = server.options.encryption?.temporary
-      ? "killed a statement because temporary files were filling their directory in memory"
-      : "killed a statement because temporary files were using more space than is left on the data volume";
+    const message =
+      space.bytes !== undefined
+        ? "killed a statement because temporary files were filling their directory in memory"
+        : "killed a statement because temporary files were using more space than is left on the data volume";
     server.options.log(message, { connection: found.id, bytes: after.bytes });
     return;
   }
@@ -134,7 +145,11 @@ const THREADS = `SELECT processlist_id Id, thread_os_id thread, processlist_user
 const TABLESPACES =
   "SELECT id id, SUM(size) size FROM information_schema.innodb_session_temp_tablespaces WHERE id > 0 GROUP BY id";
 
-async function takeSample(server: MysqldServer, pid: number): Promise<TemporarySpaceSample> {
+async function takeSample(
+  server: MysqldServer,
+  pid: number,
+  space: WatchedSpace,
+): Promise<TemporarySpaceSample> {
   const agentUsers = await readAgentUsernames(server);
   const [threads = [], spaces = []] = await server
     .session("spill")
@@ -150,9 +165,9 @@ async function takeSample(server: MysqldServer, pid: number): Promise<TemporaryS
     new Map(all.filter(([id]) => clientIds.has(id)));
   return {
     writtenByConnection: filterClients(await Promise.all(written)),
-    tempTablesByConnection: filterClients(held),
+    tempTablesByConnection: filterClients(space.hasTemporaryTables ? held : []),
     transactionByConnection: new Map(threads.map((row) => [Number(row["Id"]), Number(row["trx"] ?? 0)])),
-    bytes: await measureTemporaryBytes(server, pid),
+    bytes: await measureTemporaryBytes(server, pid, space),
   };
 }
 
@@ -161,8 +176,12 @@ async function readBytesWritten(pid: number, thread: unknown): Promise<number> {
   return Number(/^wchar: (\d+)$/m.exec(text)?.[1] ?? 0);
 }
 
-async function measureTemporaryBytes(server: MysqldServer, pid: number): Promise<number> {
-  const directory = `${getTemporaryDirectory(server)}/`;
+async function measureTemporaryBytes(
+  server: MysqldServer,
+  pid: number,
+  space: WatchedSpace,
+): Promise<number> {
+  const directory = `${space.directory}/`;
   // mysqld deletes such a file as soon as it has opened it, so only its open files show it.
   const isSpilled = async (file: string): Promise<boolean> =>
     (await readlink(file).catch(() => "")).startsWith(directory);

@@ -80,8 +80,6 @@ export interface ObservedInstance {
     /** The memory limit of the MySQL container, or its request if it has no limit. */
     readonly memoryBytes?: number;
     readonly memoryLimitBytes?: number;
-    /** The size of an encrypted member's temporary space, which a resize in place does not change. */
-    readonly temporaryBytes?: number;
     /** Set if the last MySQL container was OOM-killed. `restartedAt` is absent until another one is running. */
     readonly oomKill?: { readonly at: string; readonly restartedAt?: string };
   };

@@ -12,7 +12,6 @@ import { listDeclaredMembers, type DeclaredMember } from "../../../api/kinds/mem
 import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { resourceNames } from "../../../api/kinds/names";
 import { BUFFER_POOL_SIZE, computeMaxPoolBytes } from "../../../api/plan/bufferPool";
-import { computeTemporarySpaceBytes, limitBinlogCaches } from "../../../api/plan/encryption";
 import { getServiceMysqlPort, needsDualStackAddresses } from "../../../api/plan/services";
 import { MYSQL_PORT } from "../../../api/wire/agent";
 import { deriveLogOutputSettings } from "../../../api/plan/logs";
@@ -20,12 +19,7 @@ import { buildProxyPoolIntent } from "../../../api/plan/proxyPool";
 import { getUsableMemory } from "../../../api/plan/resize";
 import { buildSessionLimitsIntent } from "../../../api/plan/sessionLimits";
 import { computeOnlineOptions } from "../../../api/plan/state";
-import {
-  resolveClusterForGroup,
-  resolveClusterForMember,
-  isStopRequested,
-  type DefaultedCluster,
-} from "./cluster";
+import { resolveClusterForGroup, isStopRequested, type DefaultedCluster } from "./cluster";
 import { isAwaitingFinalArchive } from "./lifecycle/finalArchive";
 import type { ObservedInstance } from "./instance";
 import { buildCorruptionIntent } from "./members/pageChecks";
@@ -226,21 +220,6 @@ function toIntentMember({ name, kind, group, delay }: DeclaredMember): DesiredMe
 /** Controls whether mysqld purges expired binary logs. */
 const AUTO_PURGE = "binlog_expire_logs_auto_purge";
 
-/** Returns the least temporary space that a member has or will get, or undefined if the cluster is not encrypted. */
-export function findSmallestTemporarySpace(
-  cluster: DefaultedCluster,
-  instances: readonly Pick<ObservedInstance, "name" | "kind" | "group" | "pod">[],
-): number | undefined {
-  const members = cluster.spec.encryption ? instances.filter(({ kind }) => kind !== "witness") : [];
-  const sizes = members.map((instance) => {
-    const { spec } = resolveClusterForMember(cluster, instance);
-    const memory = getUsableMemory(spec.resources);
-    const desiredBytes = computeTemporarySpaceBytes(memory, computeOnlineOptions(spec, memory));
-    return Math.min(desiredBytes, instance.pod?.temporaryBytes ?? Infinity);
-  });
-  return sizes.length === 0 ? undefined : Math.min(...sizes);
-}
-
 /**
  * Returns the member's dynamic options, sized for its pod's current memory. Purging is disabled while the
  * member retains binary logs for the archive (capabilities/backup/archive).
@@ -248,7 +227,6 @@ export function findSmallestTemporarySpace(
 export function buildMemberOptionsIntent(
   cluster: DefaultedCluster,
   instance: ObservedInstance,
-  smallestTemporaryBytes?: number,
 ): Pick<ClusterIntent, "onlineConfig" | "maxPoolBytes"> {
   const { name, kind, group, pod, pendingResize } = instance;
   if (kind === "witness") return { onlineConfig: {} };
@@ -264,13 +242,8 @@ export function buildMemberOptionsIntent(
   const purges = { [AUTO_PURGE]: isRetainingLogs ? "OFF" : (online[AUTO_PURGE] ?? "ON") };
   // A user who asks for more than fits has been warned, and gets at most that.
   const maxPoolBytes = Math.max(computeMaxPoolBytes(memory.limitBytes), Number(online[BUFFER_POOL_SIZE]));
-  const isGroup = cluster.spec.topology === "group";
-  const limited =
-    smallestTemporaryBytes === undefined
-      ? online
-      : limitBinlogCaches(online, { smallestBytes: smallestTemporaryBytes, isGroup });
   return {
-    onlineConfig: { ...limited, ...purges, ...getPreUpgradeOptions(cluster, instance) },
+    onlineConfig: { ...online, ...purges, ...getPreUpgradeOptions(cluster, instance) },
     ...(Number.isSafeInteger(maxPoolBytes) && { maxPoolBytes }),
   };
 }

@@ -11,12 +11,7 @@ import {
   getAgentAddress,
   type AgentTlsCredentials,
 } from "../../../lib/agentClient/client";
-import {
-  buildAgentIntent,
-  hasOutdatedIntent,
-  buildMemberOptionsIntent,
-  findSmallestTemporarySpace,
-} from "../../core/cluster/intent";
+import { buildAgentIntent, hasOutdatedIntent, buildMemberOptionsIntent } from "../../core/cluster/intent";
 import { buildBinlogPurgeIntent } from "../../core/cluster/binlogPurge";
 import { listKnownClusters } from "../../core/lookups/replicaClusters";
 import type { ObservedInstance } from "../../core/cluster/instance";
@@ -46,9 +41,8 @@ export async function reconcileMembers(context: ReconcileContext): Promise<Parti
     ...buildSiteIntent(context),
     ...buildBinlogPurgeIntent(context.cluster, await listKnownClusters(context), context.now),
   };
-  const temporaryBytes = findSmallestTemporarySpace(context.cluster, instances);
   const observe = async (instance: ObservedInstance): Promise<ObservedInstance> => {
-    const intent = { ...common, ...buildMemberOptionsIntent(context.cluster, instance, temporaryBytes) };
+    const intent = { ...common, ...buildMemberOptionsIntent(context.cluster, instance) };
     const member = await observeMember(context, credentials, { instance, intent });
     if (member === "untrusted") return markCertificateMismatch(instance);
     return member ? { ...instance, member } : instance;

@@ -1,7 +1,7 @@
 /** The additional environment and volumes of an encrypted cluster's pods, and their wait for a key file. */
 import type { V1EnvVar } from "@kubernetes/client-node";
 import type { DeclaredMember } from "../../../api/kinds/members";
-import { canonicaliseQuantity, parseQuantity } from "../../../api/kinds/quantity";
+import { canonicaliseQuantity } from "../../../api/kinds/quantity";
 import type { MyCnfOptions } from "../../../api/plan/effectiveOptions";
 import { computeTemporarySpaceBytes } from "../../../api/plan/encryption";
 import { getUsableMemory } from "../../../api/plan/resize";
@@ -17,11 +17,6 @@ import type { PodProblem } from "../../core/cluster/pods/podProblem";
 import { mountWritable, type PodVolumes } from "../../core/cluster/pods/volumes";
 
 const TEMPORARY_VOLUME = "mysql-temporary";
-
-export function observeTemporarySpace({ spec }: Pod): { readonly temporaryBytes?: number } {
-  const size = spec?.volumes?.find(({ name }) => name === TEMPORARY_VOLUME)?.emptyDir?.sizeLimit;
-  return size === undefined ? {} : { temporaryBytes: parseQuantity(size) };
-}
 
 interface EncryptionParts {
   readonly env: readonly V1EnvVar[];

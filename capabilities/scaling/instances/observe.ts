@@ -16,7 +16,7 @@ import { findAbsentScheduler, findPodProblem } from "../../core/cluster/pods/pod
 import type { ObservedInstance } from "../../core/cluster/instance";
 import { getRequestedPodResources, getActualPodResources } from "../../core/cluster/pods/podResize";
 import { findCrashingContainer } from "./crashingContainers";
-import { findKeyProviderWait, observeTemporarySpace } from "./encryption";
+import { findKeyProviderWait } from "./encryption";
 
 /** Uses the labels, so it also works for a member that is no longer in the spec. */
 export function inferMemberFromStatefulSet(clusterName: string, { metadata }: StatefulSet): DeclaredMember {
@@ -68,7 +68,6 @@ export function observeMemberPod(name: string, pods: readonly Pod[], now: Date):
     ...(startupOptions && { startupOptions }),
     ...(revision !== undefined && { revision }),
     ...observeMysqlContainer(found),
-    ...observeTemporarySpace(found),
     ...observeOomKill(found),
     ...(isPodTooOld(found) && { isTooOld: true }),
   };

@@ -5,7 +5,7 @@
  * out/faults-failure/. The arguments `ci` and `ci group` select fixed sequences of faults.
  */
 import { readChoiceFromEnv, readPositiveNumberFromEnv } from "../../kit/command/environment";
-import { compileHolderLibrary } from "../../../scripts/images/holder";
+import { compileLibrary, HOLDER_LIBRARY } from "../../../scripts/images/holder";
 import { buildCiFaultCampaign, readFaultCampaign, type FaultCampaign } from "./campaign";
 import { runFaultCampaign } from "./run";
 import { buildLinearizabilityChecker } from "./history";
@@ -54,7 +54,7 @@ runFaultCommand({
       topology: readTopology(),
       sessionLimits: LIMITS[readChoiceFromEnv<keyof typeof LIMITS>("LIMITS", "default", LIMITS)],
     };
-    await compileHolderLibrary(SOURCE, directory); // Some releases ship this as a separate file.
+    await compileLibrary(HOLDER_LIBRARY, SOURCE, directory); // Some releases ship this as a separate file.
     return runFaultCampaign(settings, readCampaign(), await buildLinearizabilityChecker());
   },
 });

@@ -11,7 +11,14 @@ import { SupervisorClient } from "../../../agent/mysqld/lifecycle/supervisorClie
 import { isProcessDying } from "../../../agent/supervisor/earlyExitDetection";
 import { installMemoryHolderLibrary } from "../../../agent/supervisor/holder";
 import compiled from "../../../agent/supervisor/holder.json";
-import { compileHolderLibrary, readGccVersion, hashHolderSource } from "../../../scripts/images/holder";
+import fileRules from "../../../lib/keyring/fileRules.json";
+import {
+  compileLibrary,
+  FILE_RULES_LIBRARY,
+  hashLibrarySource,
+  HOLDER_LIBRARY,
+  readGccVersion,
+} from "../../../scripts/images/holder";
 import { readHostProcess } from "../../../sandbox/processes";
 import { isProcessStopped, waitUntilStopped } from "../../kit/faults/freeze";
 import { sleep, waitUntil } from "../../kit/waits";
@@ -268,15 +275,19 @@ test("reports a dying mysqld before it is reaped while the watchdog is armed, an
   expect(responses.filter((response) => response["notice"] === "exit")).toHaveLength(1);
 });
 
-test("the shipped memory holder library was built from the current source", () => {
-  expect(hashHolderSource(), "run scripts/images/holder.ts").toBe(compiled.source);
+const LIBRARIES = [
+  { library: HOLDER_LIBRARY, ...compiled },
+  { library: FILE_RULES_LIBRARY, ...fileRules },
+];
+
+test.for(LIBRARIES)("the shipped $library was built from the current source", ({ library, source }) => {
+  expect(hashLibrarySource(library), "run scripts/images/holder.ts").toBe(source);
 });
 
-test("the same compiler reproduces the shipped memory holder library", async ({ skip }) => {
-  skip((await readGccVersion()) !== compiled.gcc, `the library was built with GCC ${compiled.gcc}`);
-  expect((await compileHolderLibrary(CHECKOUT_ROOT, directory)).toString("base64")).toBe(
-    compiled.libraries.x64,
-  );
+test.for(LIBRARIES)("the same compiler reproduces the shipped $library", async (shipped, { skip }) => {
+  skip((await readGccVersion()) !== shipped.gcc, `the library was built with GCC ${shipped.gcc}`);
+  const built = await compileLibrary(shipped.library, CHECKOUT_ROOT, directory);
+  expect(built.toString("base64")).toBe(shipped.libraries.x64);
 });
 
 /** Lists the processes that hold a mysqld's memory (agent/supervisor/holder.c). */

@@ -225,7 +225,7 @@ test("an unencrypted physical backup needs consent, and is then encrypted before
   });
 });
 
-test("a bootstrap removes ENCRYPTION='N' from a dump, and rejects it in handwritten SQL", async () => {
+test("a bootstrap removes ENCRYPTION='N' from a dump, and rejects plain tables in handwritten SQL", async () => {
   const folder = join(encrypted.directory, "sql");
   mkdirSync(folder);
   const dump = [
@@ -253,6 +253,9 @@ test("a bootstrap removes ENCRYPTION='N' from a dump, and rejects it in handwrit
   writeFileSync(join(folder, "written.sql"), "CREATE TABLE shop.own (id INT PRIMARY KEY) ENCRYPTION='N';\n");
   const { result } = await startBackupJobProcess(encrypted.directory, "init", config).exit;
   expect(result.error).toMatch(/written\.sql, line 1: .*encryption/i);
+  writeFileSync(join(folder, "written.sql"), "CREATE TABLE mysql.own (id INT PRIMARY KEY);\n");
+  const refused = await startBackupJobProcess(encrypted.directory, "init", config).exit;
+  expect(refused.result.error).toMatch(/written\.sql, line 1: .*error 168.*another database/);
   rmSync(join(folder, "written.sql"));
   expect(await startBackupJobProcess(encrypted.directory, "init", config).exit).toEqual({
     code: 0,

@@ -1,9 +1,9 @@
 /** The files that MySQL cannot encrypt stay off an encrypted member's volume. The tests share one member. */
 import { mkdir, mkdtemp, readdir, readFile, readlink, rm, statfs, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import type { Connection } from "mysql2/promise";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { readTablespaceEncryption } from "../../../../agent/mysqld/storage/tablespaces";
 import { runHostCommand } from "../../../../scripts/lib/run";
 import { findFilesContainingText } from "../../../kit/backup/plainTextSearch";
@@ -45,16 +45,20 @@ afterAll(async () => {
 });
 
 /** mysqld deletes a temporary file as soon as it has opened it, so a search of the directory would miss it. */
-async function findOpenPlainFiles(pid: number): Promise<string[]> {
-  const found: string[] = [];
+async function findOpenFiles(pid: number, name: RegExp): Promise<{ file: string; content: Buffer }[]> {
+  const found = [];
   for (const descriptor of await readdir(`/proc/${pid}/fd`)) {
     const link = `/proc/${pid}/fd/${descriptor}`;
     const file = await readlink(link).catch(() => "");
-    if (!/\(deleted\)$|\.(ibt|log)$|\/ibtmp1$/.test(file)) continue;
-    if ((await readFile(link).catch(() => Buffer.alloc(0))).includes(TEXT)) found.push(file);
+    if (name.test(file)) found.push({ file, content: await readFile(link).catch(() => Buffer.alloc(0)) });
   }
   return found;
 }
+
+const findOpenPlainFiles = async (pid: number): Promise<string[]> =>
+  (await findOpenFiles(pid, /\(deleted\)$|\.(ibt|log)$|\/ibtmp1$/))
+    .filter(({ content }) => content.includes(TEXT))
+    .map(({ file }) => file);
 
 test.each([
   { name: "a large sort", statements: ["SELECT note FROM shop.t ORDER BY note LIMIT 16000, 1"] },
@@ -99,7 +103,7 @@ test.each([
   expect([...seen].filter((file) => !file.startsWith(memory))).toEqual([]);
 });
 
-test("an oversized temporary table fails, and its idle session cannot keep the space from commits", async () => {
+test("an oversized temporary table fails, and its idle session cannot keep the space", async () => {
   const client = await member.connect(await createReader(), true);
   client.on("error", () => undefined);
   const distinct = "SELECT DISTINCT CONCAT(a.id, a.note, b.id) FROM shop.t a, shop.t b LIMIT 10000000, 1";
@@ -109,7 +113,65 @@ test("an oversized temporary table fails, and its idle session cannot keep the s
     return bavail * bsize > MEMORY_BYTES / 2;
   });
   client.destroy();
-  await session.query("UPDATE shop.t SET note = CONCAT(note, '!') WHERE id < 1000");
+});
+
+test("a transaction that exceeds the memory commits while that is full, and its cache is encrypted", async () => {
+  const pid = await member.pid();
+  const rewrite = "UPDATE shop.t SET note = CONCAT(note, '!')";
+  const filler = join(memory, "filler");
+  onTestFinished(() => rm(filler, { force: true }));
+  await session.query("BEGIN");
+  await session.query(rewrite);
+  await expect(writeFile(filler, Buffer.alloc(MEMORY_BYTES))).rejects.toThrow("ENOSPC");
+  await session.query("COMMIT");
+
+  await session.query("BEGIN");
+  for (let count = 0; count < 7; count += 1) await session.query(rewrite);
+  const caches = await findOpenFiles(pid, /\/ML\w+ \(deleted\)$/);
+  expect(caches.map(({ file }) => dirname(file))).toEqual([join(member.directory, "tmp")]);
+  for (const { content } of caches) {
+    expect(content.length).toBeGreaterThan(MEMORY_BYTES);
+    expect(content.includes(TEXT)).toBe(false);
+  }
+  await session.query("COMMIT");
+  expect(await member.pid()).toBe(pid);
+  expect(await readdir(join(member.directory, "tmp"))).toEqual([]);
+});
+
+test("an administrator cannot create a plain table in the mysql database, or move one there", async () => {
+  await session.query("CREATE TABLE shop.small (id INT PRIMARY KEY)");
+  await session.query("CREATE TABLESPACE together");
+  await session.query("CREATE TABLE mysql.earlier (id INT PRIMARY KEY) ENCRYPTION='Y' SELECT 1 id");
+  await session.query("CREATE USER administrator IDENTIFIED BY 'admin-pw'");
+  await session.query("GRANT CREATE, ALTER, DROP, INSERT, SELECT, FILE ON *.* TO administrator");
+  await session.query("SET GLOBAL offline_mode=OFF, GLOBAL read_only=OFF");
+  const root = await member.connect({ username: "administrator", password: "admin-pw" }, true);
+  onTestFinished(async () => {
+    root.destroy();
+    await session.query("SET GLOBAL read_only=ON");
+  });
+  const columns = "(id INT PRIMARY KEY)";
+  for (const statement of [
+    `CREATE TABLE mysql.t ${columns}`,
+    `CREATE TABLE mysql.t ${columns} ENCRYPTION='N'`,
+    `CREATE TABLE mysql.t ${columns} PARTITION BY HASH (id) PARTITIONS 2`,
+    `CREATE TABLE mysql.t ${columns} TABLESPACE together`,
+    `CREATE TABLE mysql.t ${columns} TABLESPACE mysql`,
+    `CREATE TABLE mysql.t ${columns} DATA DIRECTORY '${member.options.paths.datadir}'`,
+    `CREATE TABLE mysql.t ${columns} ENGINE=CSV`,
+    `CREATE TABLE mysql.t ${columns} SELECT id FROM shop.t`,
+    "CREATE TABLE mysql.t LIKE shop.small",
+    "ALTER TABLE shop.small RENAME mysql.t, ENCRYPTION='N'",
+    "ALTER TABLE shop.small RENAME mysql.t, ENCRYPTION='N', ALGORITHM=INPLACE",
+    "TRUNCATE TABLE mysql.earlier",
+    "ALTER TABLE mysql.earlier ENCRYPTION='N'",
+    "ALTER TABLE mysql.func TABLESPACE innodb_file_per_table, ENCRYPTION='N'",
+  ])
+    await expect(root.query(statement), statement).rejects.toThrow(/error 168|encrypt|DATA DIRECTORY/);
+  expect(await readTablespaceEncryption({ query: (sql) => member.sql(sql) })).toMatchObject({ plain: 0 });
+  await root.query("RENAME TABLE mysql.earlier TO shop.earlier");
+  await root.query("ALTER TABLE shop.earlier FORCE");
+  expect(await member.sql("SELECT id FROM shop.earlier")).toEqual([{ id: 1 }]);
 });
 
 async function createReader(): Promise<{ username: string; password: string }> {
@@ -134,6 +196,7 @@ test("a start encrypts plain databases and tables, and deletes the query logs on
     "CREATE DATABASE replicated ENCRYPTION='N'",
     "CREATE DATABASE vacant ENCRYPTION='N'",
     "CREATE TABLE replicated.t (id INT PRIMARY KEY, note TEXT)",
+    "CREATE TABLE mysql.own (id INT PRIMARY KEY)",
     "SET GLOBAL log_output='TABLE', GLOBAL general_log=ON",
     `INSERT INTO replicated.t VALUES (1, '${TEXT}')`,
   ])
@@ -143,8 +206,8 @@ test("a start encrypts plain databases and tables, and deletes the query logs on
     await writeFile(join(datadir, file), TEXT);
   const reader = { query: (sql: string) => member.sql(sql) };
   expect(await readTablespaceEncryption(reader)).toEqual({
-    plain: 3,
-    examples: ["replicated/*", "replicated/t", "vacant/*"],
+    plain: 4,
+    examples: ["mysql/own", "replicated/*", "replicated/t", "vacant/*"],
   });
   const gtids = await member.executedGtids();
   const exited = member.waitForExit();
