@@ -1,7 +1,12 @@
 import { expect, test } from "vitest";
 import { BINLOG_EVENT } from "../../api/mysql/binlog";
 import { buildBinlogEvent } from "./events";
-import { EncryptingEventFilter, forceEncryption, replacePlainTextClauses } from "./forceEncryption";
+import {
+  EncryptingEventFilter,
+  encryptNewMysqlTable,
+  forceEncryption,
+  replacePlainTextClauses,
+} from "./forceEncryption";
 
 test.each([
   [
@@ -27,6 +32,18 @@ test.each([
   "UPDATE t SET encryption = 'N'",
 ])("keeps %s", (sql) => {
   expect(replacePlainTextClauses(sql)).toBe(sql);
+});
+
+// The bar marks where the clause belongs.
+test.each([
+  { database: "mysql", sql: "CREATE TABLE t (a CHAR(1) DEFAULT ')')|ENGINE=InnoDB" },
+  { database: "", sql: "create table if not exists `mysql` . t (a INT)| PARTITION BY HASH (a)" },
+  { database: "mysql", sql: "CREATE TABLE shop.t (a INT)" },
+  { database: "shop", sql: "CREATE TABLE mysql (a INT)" },
+  { database: "mysql", sql: "CREATE TABLE t (LIKE u)" },
+  { database: "mysql", sql: "CREATE TABLE IF NOT EXISTS general_log (a INT NOT NULL) ENGINE=CSV" },
+])("adds a clause only to a new InnoDB table in the mysql database: $sql", ({ database, sql }) => {
+  expect(encryptNewMysqlTable(sql.replace("|", ""), database)).toBe(sql.replace("|", " ENCRYPTION='Y' "));
 });
 
 const HEAD = { serverId: 1, position: 100 };

@@ -3,7 +3,7 @@
  * source: it takes `default_table_encryption` from the event, and may ignore the cluster's policy. Pure.
  */
 import { BINLOG_EVENT, EVENT_HEADER_BYTES, parseBinlogEventHeader } from "../../api/mysql/binlog";
-import { EVENT_CHECKSUM_BYTES, findQueryTextOffset } from "../../api/mysql/events";
+import { EVENT_CHECKSUM_BYTES, findQueryTextOffset, readQueryDatabase } from "../../api/mysql/events";
 import { SqlTokenCursor, unquoteSqlName, type SqlToken } from "../../api/mysql/sqlTokens";
 import { replaceEventTail } from "./events";
 
@@ -74,8 +74,11 @@ function findEncryptedValue(option: string, value: SqlToken): string | undefined
   return value.kind === "string" && /^n?$/i.test(text) ? "'Y'" : undefined;
 }
 
+const openCursor = (sql: string, hasBackslashEscapes: boolean): SqlTokenCursor =>
+  new SqlTokenCursor(hasBackslashEscapes ? sql : sql.replaceAll("\\", "?"));
+
 export function replacePlainTextClauses(sql: string, hasBackslashEscapes = true): string {
-  const cursor = new SqlTokenCursor(hasBackslashEscapes ? sql : sql.replaceAll("\\", "?"));
+  const cursor = openCursor(sql, hasBackslashEscapes);
   if (!cursor.accept("CREATE", "ALTER") || !cursor.accept("TABLE", "DATABASE", "SCHEMA", "TABLESPACE"))
     return sql;
   let [result, copiedEnd] = ["", 0];
@@ -88,6 +91,28 @@ export function replacePlainTextClauses(sql: string, hasBackslashEscapes = true)
   return result + sql.slice(copiedEnd);
 }
 
+/**
+ * A new table follows its database's default, which MySQL keeps at 'N' for `mysql`. `database` is the statement's
+ * default database. A table that is created with LIKE follows its model, and the CSV log tables cannot be encrypted.
+ */
+export function encryptNewMysqlTable(sql: string, database: string, hasBackslashEscapes = true): string {
+  const cursor = openCursor(sql, hasBackslashEscapes);
+  if (!cursor.accept("CREATE") || !cursor.accept("TABLE")) return sql;
+  cursor.skipAny("IF", "NOT", "EXISTS");
+  const first = cursor.take();
+  const owner = first && cursor.accept(".") && cursor.take() ? unquoteSqlName(first) : database;
+  if (owner.toLowerCase() !== "mysql" || !cursor.accept("(") || cursor.accept("LIKE")) return sql;
+  for (let depth = 1; depth > 0 && cursor.current;) {
+    const text = cursor.take()?.text;
+    if (text === "(") depth += 1;
+    if (text === ")") depth -= 1;
+  }
+  const end = cursor.consumedEnd;
+  cursor.skipPast("ENGINE");
+  cursor.accept("=");
+  return cursor.accept("CSV") ? sql : `${sql.slice(0, end)} ENCRYPTION='Y' ${sql.slice(end)}`;
+}
+
 /** Returns the event itself if it needs no change. */
 export function forceEncryption(queryEvent: Buffer): Buffer {
   const offset = findQueryTextOffset(queryEvent);
@@ -95,7 +120,12 @@ export function forceEncryption(queryEvent: Buffer): Buffer {
   if (sql === "BEGIN") return queryEvent;
   const modeAt = findVariable(queryEvent, VARIABLE.sqlMode);
   const mode = modeAt === undefined ? 0 : queryEvent.readUInt32LE(modeAt);
-  const text = replacePlainTextClauses(sql, (mode & NO_BACKSLASH_ESCAPES) === 0);
+  const hasEscapes = (mode & NO_BACKSLASH_ESCAPES) === 0;
+  const text = encryptNewMysqlTable(
+    replacePlainTextClauses(sql, hasEscapes),
+    readQueryDatabase(queryEvent),
+    hasEscapes,
+  );
   // Without this variable, as from MySQL 5.7 and MariaDB, the cluster's own default applies.
   const defaultAt = findVariable(queryEvent, VARIABLE.encryption);
   if (text === sql && defaultAt === undefined) return queryEvent;

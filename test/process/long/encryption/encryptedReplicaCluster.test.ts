@@ -50,6 +50,9 @@ test("replicated DDL creates encrypted databases and tables, even if it asks for
     "fresh.parts": `${COLUMNS} PARTITION BY HASH (id) PARTITIONS 2`,
     "fresh.alike": "LIKE fresh.explicit",
     "dumped.t": COLUMNS,
+    "mysql.own": COLUMNS,
+    "mysql.in_system": `${COLUMNS} TABLESPACE innodb_system ENCRYPTION='N'`,
+    "mysql.alike": "LIKE fresh.explicit",
   };
   await runAll(await sites.leader("a"), [
     "SET SESSION binlog_transaction_compression=ON",
@@ -64,6 +67,7 @@ test("replicated DDL creates encrypted databases and tables, even if it asks for
     "ALTER DATABASE fresh ENCRYPTION 'n'",
     "ALTER TABLE fresh.t ENCRYPTION='N'",
     "ALTER TABLE fresh.alike TABLESPACE=innodb_system",
+    "CREATE TABLE mysql.selected (PRIMARY KEY (id)) SELECT * FROM fresh.t",
     "CREATE TABLE fresh.selected (PRIMARY KEY (id)) ENCRYPTION='N' SELECT * FROM fresh.t",
   ]);
   await expectNoPlainRows("fresh.selected");
@@ -95,5 +99,6 @@ test("neither root nor a replicated account can create a plain table", async () 
     `CREATE TABLE fresh.plain ${COLUMNS} ENCRYPTION='N'`,
   ])
     await expect(session.query(statement)).rejects.toThrow(/encryption differ/);
+  await expect(session.query(`CREATE TABLE mysql.plain ${COLUMNS}`)).rejects.toThrow("Got error 168");
   await session.end();
 });
