@@ -91,17 +91,22 @@ export function replacePlainTextClauses(sql: string, hasBackslashEscapes = true)
   return result + sql.slice(copiedEnd);
 }
 
+/** Consumes CREATE TABLE and the table's name. Returns undefined for any other statement. */
+function readNewTableDatabase(cursor: SqlTokenCursor, defaultDatabase: string): string | undefined {
+  if (!cursor.accept("CREATE") || !cursor.accept("TABLE")) return undefined;
+  cursor.skipAny("IF", "NOT", "EXISTS");
+  const first = cursor.take();
+  return first && cursor.accept(".") && cursor.take() ? unquoteSqlName(first) : defaultDatabase;
+}
+
 /**
  * A new table follows its database's default, which MySQL keeps at 'N' for `mysql`. `database` is the statement's
  * default database. A table that is created with LIKE follows its model, and the CSV log tables cannot be encrypted.
  */
 export function encryptNewMysqlTable(sql: string, database: string, hasBackslashEscapes = true): string {
   const cursor = openCursor(sql, hasBackslashEscapes);
-  if (!cursor.accept("CREATE") || !cursor.accept("TABLE")) return sql;
-  cursor.skipAny("IF", "NOT", "EXISTS");
-  const first = cursor.take();
-  const owner = first && cursor.accept(".") && cursor.take() ? unquoteSqlName(first) : database;
-  if (owner.toLowerCase() !== "mysql" || !cursor.accept("(") || cursor.accept("LIKE")) return sql;
+  const owner = readNewTableDatabase(cursor, database);
+  if (owner?.toLowerCase() !== "mysql" || !cursor.accept("(") || cursor.accept("LIKE")) return sql;
   for (let depth = 1; depth > 0 && cursor.current;) {
     const text = cursor.take()?.text;
     if (text === "(") depth += 1;

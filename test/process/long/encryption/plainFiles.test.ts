@@ -160,6 +160,7 @@ test("an administrator cannot create a plain table in the mysql database, or mov
     `CREATE TABLE mysql.t ${columns} DATA DIRECTORY '${member.options.paths.datadir}'`,
     `CREATE TABLE mysql.t ${columns} ENGINE=CSV`,
     `CREATE TABLE mysql.t ${columns} SELECT id FROM shop.t`,
+    `CREATE TABLE shop.shared ${columns} TABLESPACE innodb_system`,
     "CREATE TABLE mysql.t LIKE shop.small",
     "ALTER TABLE shop.small RENAME mysql.t, ENCRYPTION='N'",
     "ALTER TABLE shop.small RENAME mysql.t, ENCRYPTION='N', ALGORITHM=INPLACE",
