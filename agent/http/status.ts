@@ -214,5 +214,5 @@ function lastFailover({ lastFailover }: MemberHistory): MemberStatus["lastFailov
 
 const describeLoginRefusal = ({ hasCopiedAccounts }: Pick<MysqldSnapshot, "hasCopiedAccounts">): string =>
   hasCopiedAccounts
-    ? "; refusing logins until the accounts of the backup have caught up with the source"
+    ? "; refusing logins until the copied accounts are locked or have caught up with the source"
     : "";

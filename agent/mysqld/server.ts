@@ -3,6 +3,7 @@
  * per purpose, and holds the state that the actions share.
  */
 import type { DesiredAccounts } from "../../api/wire/users";
+import { parseCopyLine } from "../../api/plan/copiedAccounts";
 import { existsSync } from "node:fs";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -82,6 +83,7 @@ export class MysqldServer {
   readonly withdrawals = new WithdrawalGuard({
     session: () => this.session("withdrawals"),
     stateFile: () => join(this.options.paths.runDirectory, "withdrawals.json"),
+    readCopyId: async () => parseCopyLine(await this.userConfig()),
     changeInitConnect: (change) => this.loginHold.withHoldSuspended(change),
     log: (text, fields) => this.options.log(text, fields),
   });

@@ -3,6 +3,7 @@ import { getErrorMessage } from "../../utils/errorMessage";
 import { containsGtidSet, formatGtidSet, parseGtidSet, type GtidSet } from "../../api/mysql/gtid";
 import { LINK_SUBJECT, LINK_FEED_STATUS_SCHEMA, type LinkFeedStatus } from "../../api/wire/link";
 import { EXTERNAL_SERVER_ID } from "../../api/wire/externalServer";
+import { settleCopiedCluster } from "../accounts/system/copiedCluster";
 import type { MysqldServer } from "../mysqld/server";
 import type { SqlRow, MysqlSession } from "../mysqld/connections/session";
 import { getReplicationAccount } from "../mysqld/sql";
@@ -74,17 +75,20 @@ export class SiteChannelManager {
 
   /** The lag is no evidence for this, because it is also zero before the first transaction has arrived. */
   private async admitCopiedAccounts(channel: SiteChannelState | undefined): Promise<void> {
-    const { firstSourceGtids } = this;
+    const { server, firstSourceGtids } = this;
+    // A migration does not replicate accounts.
+    if (server.sourceCluster?.clusterId === EXTERNAL_SERVER_ID && server.withdrawals.copy?.isPending)
+      await settleCopiedCluster(server, { follows: false });
     if (channel && firstSourceGtids && containsGtidSet(channel.executedGtids, firstSourceGtids))
       await this.markAccountsAsCurrent();
   }
 
-  /** Ends the refusal of logins on a replica cluster that started from a backup. */
+  /** Ends the refusal of logins on a replica cluster that started from a backup or is a copy. */
   async markAccountsAsCurrent(): Promise<void> {
     const { withdrawals } = this.server;
     if (withdrawals.hasCopiedAccounts !== true) return;
     await this.session.query(MARK_ACCOUNTS_AS_CURRENT_SQL, QUERY_TIMEOUT_MS);
-    await withdrawals.checkCopiedAccounts();
+    await settleCopiedCluster(this.server, { follows: true });
   }
 
   /** The earlier set is replaced if it has become unreachable, as after a failover at the source. */

@@ -52,6 +52,11 @@ export const ANNOTATION = {
    * folder if it has one. An object with another UID is a copy (backupFolder.ts).
    */
   backupWriter: "porpoise.dev/backup-writer",
+  /**
+   * On a copy and its Secret `<c>-system`: the UID that the MySQLCluster had when it was recognised as a copy. The
+   * accounts are locked once for each value (docs/adr/0117).
+   */
+  copyId: "porpoise.dev/copy-id",
   /** On Secret `<c>-app`: the namespace that its host names were written for. */
   namespace: "porpoise.dev/namespace",
   revision: "porpoise.dev/revision",

@@ -1,6 +1,11 @@
 import { expect, test } from "vitest";
 import type { MySQLClusterSpec } from "../kinds/mysqlcluster";
-import { describeTakeOverStep, listCopiedAccountSteps, UNLOCK_STEP } from "./copiedAccounts";
+import {
+  decideAccountLocks,
+  describeTakeOverStep,
+  listCopiedAccountSteps,
+  UNLOCK_STEP,
+} from "./copiedAccounts";
 
 const takeOver = describeTakeOverStep("copy");
 const latest = { backup: "nightly", to: { latest: true } };
@@ -21,4 +26,27 @@ test.each<[string, MySQLClusterSpec, string[]]>([
     spec,
   } as const;
   expect(listCopiedAccountSteps(cluster)).toEqual(steps);
+});
+
+const accounts = ["report@%"];
+
+test.each([
+  ["a new cluster with older data locks every account", {}, false, { accounts: [], locks: "all" }],
+  ["a new cluster with the latest data keeps those made in SQL", {}, true, { accounts, locks: "managed" }],
+  [
+    "a replica cluster with older data waits for the accounts of its source",
+    { follows: true },
+    false,
+    { accounts, follows: true, awaitsSource: true },
+  ],
+  [
+    "a replica cluster with the latest data keeps its accounts",
+    { follows: true },
+    true,
+    { accounts, follows: true },
+  ],
+  ["a rebuilt member keeps the accounts of its cluster", { joins: true }, false, { accounts }],
+  ["an in-place restore leaves the accounts to the swap", { beside: true }, false, { accounts }],
+])("%s", (_, config, isLatest, expected) => {
+  expect(decideAccountLocks(config, { accounts, isLatest })).toEqual(expected);
 });

@@ -12,7 +12,7 @@ import { assertMayCopyFiles } from "../job/plainFiles";
 import { listDataDirectory } from "../repository/backups/tar";
 import { buildJobMysqldConfig, readMysqldBinaryVersion } from "../job/mysqld";
 import { commitRestoredDatadir, readRestoreMarker, getPartialDatadir } from "../dataDirectory/restoreMarker";
-import { decideAccountLocks } from "../dataDirectory/restoredAccounts";
+import { decideAccountLocks } from "../../api/plan/copiedAccounts";
 import { chooseApplication } from "../dataDirectory/restoredApplication";
 import { inspectDataDirectory } from "../dataDirectory/inspectData";
 import { resolveRestoreDestination } from "../dataDirectory/target";

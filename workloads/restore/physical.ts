@@ -32,7 +32,7 @@ import {
   reopenRestoredDatadir,
   getPartialDatadir,
 } from "../dataDirectory/restoreMarker";
-import { decideAccountLocks } from "../dataDirectory/restoredAccounts";
+import { decideAccountLocks } from "../../api/plan/copiedAccounts";
 import { chooseApplication } from "../dataDirectory/restoredApplication";
 import { inspectDataDirectory } from "../dataDirectory/inspectData";
 import { createByteRateLimiter } from "../job/rateLimiter";

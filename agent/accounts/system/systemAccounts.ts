@@ -48,6 +48,7 @@ import {
 import { syncSecretToMysqld } from "../../mysqld/credentials/secretSync";
 import type { MysqlCredentials, AccountSecrets } from "../../mysqld/options";
 import { listUnconfirmedSecrets } from "./confirmedSecrets";
+import { settleCopiedCluster } from "./copiedCluster";
 import { buildKillProcedures } from "./killProcedures";
 import { buildLinkAccountStatements, READ_ACTIVE_LINK_ACCOUNT } from "./linkAccount";
 import { revokePlainTablePrivilege } from "./plainTablePrivilege";
@@ -155,6 +156,7 @@ async function provision(server: MysqldServer, mayHaveStaleSecret: boolean): Pro
     throw new Error("the grant tables were imported from another server; restart mysqld to repair them");
   if (!(await canReplicasAcknowledge(server, session)))
     await acceptNewReplicationPassword(server, session, (statement) => runUnlogged(server, statement));
+  await settleCopiedCluster(server, { follows: false });
   const attempt = async (name: string, step: ProvisioningStep): Promise<void> => {
     try {
       await step();

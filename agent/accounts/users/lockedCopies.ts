@@ -23,13 +23,14 @@ const SELECT_COPIES_SQL = `SELECT user user, host host, account_locked locked, L
 interface Reading {
   readonly accounts: LockedAccounts;
   readonly term: LeadershipEpoch;
+  readonly copyId: string | undefined;
   readonly executedGtids: string;
   readonly atMs: number;
 }
 
 /**
- * Returns a function that gives the latest reading of this term. Accounts are copied only before a cluster opens,
- * so a primary that finds none sends no further statement.
+ * Returns a function that gives the latest reading of this term. Accounts are locked only before a cluster opens
+ * or gets a copy ID, so a primary that finds none sends no further statement.
  * @param readExecutedGtids returns undefined while mysqld does not respond
  */
 export function watchLockedCopies(
@@ -39,16 +40,19 @@ export function watchLockedCopies(
 ): () => LockedAccounts | undefined {
   let last: Reading | undefined;
   let isReading = false;
-  const getCurrent = (): Reading | undefined => (last?.term === openTerm() ? last : undefined);
+  const getCurrent = (): Reading | undefined =>
+    last?.term === openTerm() && last?.copyId === server.withdrawals.copy?.id ? last : undefined;
   pollOnSharedTimer(() => {
     const [term, executedGtids, atMs] = [openTerm(), readExecutedGtids(), performance.now()];
+    if (server.withdrawals.copy?.isPending) return;
     if (isReading || term === undefined || executedGtids === undefined) return;
     const known = getCurrent();
     if (known && (known.accounts.length === 0 || known.executedGtids === executedGtids)) return;
     if (known && atMs - known.atMs < READ_INTERVAL_MS) return;
     isReading = true;
+    const copyId = server.withdrawals.copy?.id;
     void readLockedCopies(server)
-      .then((accounts) => (last = { accounts, term, executedGtids, atMs }))
+      .then((accounts) => (last = { accounts, term, copyId, executedGtids, atMs }))
       .catch((error: unknown) => {
         // Without an error number, mysqld did not respond or the replicas cannot acknowledge yet.
         if (isStatementRejected(error))

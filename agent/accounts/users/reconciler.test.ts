@@ -29,6 +29,7 @@ function createReconciler() {
     options: { secrets: async () => ({ system }), log: () => undefined },
     limits: { driftCheckMs: 3_600_000 },
     requiredAcks: 0,
+    withdrawals: {},
     session: () => session,
   } as unknown as MysqldServer;
   const reconciler = new DeclaredAccountsReconciler(server, () => 1);

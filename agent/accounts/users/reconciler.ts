@@ -167,6 +167,7 @@ export class DeclaredAccountsReconciler {
   /** @throws errors that affect all resources. */
   private async compare(declaration: Declaration): Promise<void> {
     const session = this.server.session("declared");
+    if (this.server.withdrawals.copy?.isPending) throw new Error("the copied accounts are not locked yet");
     await this.enforcePasswordLength(declaration.desired.policy?.minLength);
     if (await hasForeignGrantTables(this.server, session))
       throw new Error("the grant tables were imported from another server; restart mysqld to repair them");

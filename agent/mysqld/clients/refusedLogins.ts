@@ -36,7 +36,7 @@ const IS_OVER_NETWORK = `RIGHT(CAST(USER() AS BINARY), ${SOCKET_SUFFIX.length}) 
 /** Refuses every account, except on the Unix socket. The link's password never comes from a backup. */
 export const COPIED_ACCOUNTS_REFUSAL = buildRefusal(
   `${IS_OVER_NETWORK} AND NOT (${buildAccountCondition([{ user: LINK_USERNAME, host: "%" }])})`,
-  `${LOGIN_REFUSAL_TEXT} is unknown until this replica cluster has caught up`,
+  `${LOGIN_REFUSAL_TEXT} is unknown until the copied accounts are locked or current`,
 );
 
 /**

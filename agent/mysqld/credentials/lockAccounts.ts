@@ -45,10 +45,17 @@ const IS_MANAGED = `(${IS_DECLARED} OR ${IS_INTERNAL} OR ${isNamedInSecret("root
 /**
  * The accounts that Porpoise manages also lose their passwords, which then come from this cluster's Secrets. The
  * others keep theirs, for an administrator to review. The statements can be repeated, and each has one line.
+ *
+ * With `isLogged`, the accounts of agents and links are left to the caller, because a replica cluster has its own.
  */
-export function buildLockCopiedAccountsSql(secrets: AccountSecrets, scope: AccountLockScope): string[] {
+export function buildLockCopiedAccountsSql(
+  secrets: AccountSecrets,
+  scope: AccountLockScope,
+  { isLogged = false } = {},
+): string[] {
+  const spared = `${isAccountIn(["User", "Host"], listBuiltInAccounts(secrets))} OR ${isLogged ? isNamedInSecret("system") : "FALSE"}`;
   const update = (assignments: string, condition: string): string =>
-    `UPDATE mysql.user SET ${assignments} WHERE NOT ${isAccountIn(["User", "Host"], listBuiltInAccounts(secrets))} AND (${condition})`;
+    `UPDATE mysql.user SET ${assignments} WHERE NOT (${spared}) AND (${condition})`;
   const isInScope = scope === "all" ? "TRUE" : IS_MANAGED;
   return [
     // A role, or an account that an administrator had locked, is not waiting to be unlocked.
@@ -58,6 +65,19 @@ export function buildLockCopiedAccountsSql(secrets: AccountSecrets, scope: Accou
     ),
     update("account_locked = 'Y'", isInScope),
     update(buildVoidPasswordClause(), IS_MANAGED),
+    "FLUSH PRIVILEGES",
+  ];
+}
+
+/**
+ * Revokes the two privileges that exempt an account from `offline_mode` and `init_connect`, so that no copied account gets
+ * past the refusal of logins. Porpoise grants them to no user, so they are not given back. This includes roles.
+ */
+export function buildRevokeBypassSql(secrets: AccountSecrets, condition = "TRUE"): string[] {
+  const isAffected = `NOT ${isAccountIn(["User", "Host"], listBuiltInAccounts(secrets))} AND ${condition}`;
+  return [
+    `UPDATE mysql.user SET Super_priv = 'N' WHERE ${isAffected}`,
+    `DELETE FROM mysql.global_grants WHERE Priv = 'CONNECTION_ADMIN' AND ${isAffected}`,
     "FLUSH PRIVILEGES",
   ];
 }

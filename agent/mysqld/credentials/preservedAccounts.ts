@@ -20,6 +20,7 @@ import { connectAsAgent, listPasswords } from "./passwordHistory";
 import type { AccountSecrets } from "../options";
 import { readSecretsWithHistory } from "./secrets";
 import type { SqlRow } from "../connections/session";
+import { SETTLED_COPY_NAME } from "../withdrawal/copiedAccounts";
 import { ignoreMissingTable } from "../withdrawal/table";
 import { buildVoidPasswordClause, isAccountIn, listBuiltInAccounts } from "./lockAccounts";
 
@@ -47,9 +48,11 @@ export type PreservedGrantTables = Readonly<
   Partial<Record<Table | "digests" | "databaseOwners", readonly SqlRow[]>>
 >;
 
-/** With these, the primary does not apply a mounted Secret that is older than the password in MySQL. */
-const DIGESTS_QUERY =
-  "SELECT name name, salt salt, digest digest FROM porpoise.account WHERE name REGEXP '^(before )?(app|root|remote):'";
+/**
+ * With these, the primary does not apply a mounted Secret that is older than the password in MySQL, and a copy of a
+ * cluster does not lock its accounts again.
+ */
+const DIGESTS_QUERY = `SELECT name name, salt salt, digest digest FROM porpoise.account WHERE name REGEXP '^(before )?(app|root|remote):' OR name = ${SETTLED_COPY_NAME}`;
 
 /** The backup may be of another cluster, whose MySQLDatabases have other names. */
 const DATABASE_OWNERS_QUERY = "SELECT name name, owner owner FROM porpoise.declared_database";

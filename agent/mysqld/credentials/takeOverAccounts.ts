@@ -44,7 +44,7 @@ export async function takeOverRestoredAccounts(server: MysqldServer, hasServed: 
 
 /** Runs on the first member only. The others copy the result with the data. */
 async function replaceAccounts(server: MysqldServer): Promise<void> {
-  const { hostState, paths, rootHosts, log } = server.options;
+  const { rootHosts, log } = server.options;
   const secrets = await server.options.secrets();
   if (await applyPreservedAccounts(server)) {
     await runUnloggedOnFencedServer(server, buildResetAfterPreservationSql(secrets));
@@ -52,7 +52,7 @@ async function replaceAccounts(server: MysqldServer): Promise<void> {
   }
   const former = await server.session("control").query(SOURCE_CLUSTER_ACCOUNTS_QUERY);
   const locked = await readAccountLockScope(server);
-  const awaitsSource = hostState.isRestored && (await readMarker(paths)).awaitsSource === true;
+  const awaitsSource = await mustAwaitSource(server);
   await runUnloggedOnFencedServer(server, [
     ...buildResetRestoredAccountsSql(secrets, rootHosts, former, {
       follows: !locked && (await isSourceCopy(server)),
@@ -73,6 +73,10 @@ export async function readAccountLockScope({
   if (hostState.bootRecord.hasRestoredPasswords === true && (await areAccountsOutdated(paths))) return "all";
   return hostState.isRestored ? (await readMarker(paths)).locks : undefined;
 }
+
+/** Whether the data is a new replica cluster's, and older than its source's. @throws as `readAccountLockScope` */
+export const mustAwaitSource = async ({ options: { hostState, paths } }: MysqldServer): Promise<boolean> =>
+  hostState.isRestored && (await readMarker(paths)).awaitsSource === true;
 
 /** Whether the data was copied from the cluster that this one replicates from, for a bootstrap or a rejoin. */
 async function isSourceCopy({

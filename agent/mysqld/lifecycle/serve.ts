@@ -4,15 +4,16 @@
 import { unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { UNKNOWN_ACCOUNT_ERRORS } from "../../../api/mysql/loginErrors";
+import { parseCopyLine } from "../../../api/plan/copiedAccounts";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import { sleep } from "../../runtime/sleep";
 import { OUT_OF_MEMORY_EXIT, summariseStartFailure } from "../../../api/wire/startFailure";
 import { SYSTEM_TIME_ZONE_FLAG, DISABLE_NATIVE_AIO_FLAG } from "../config/config";
 import { buildPolicyExemptionSql } from "../credentials/accountPolicies";
 import { SET_SESSION_OPTIONS_SQL } from "../connections/connect";
-import { buildLockCopiedAccountsSql } from "../credentials/lockAccounts";
+import { buildLockCopiedAccountsSql, buildRevokeBypassSql } from "../credentials/lockAccounts";
 import { buildResetAgentPasswordsSql } from "../credentials/restoredAccounts";
-import { readAccountLockScope } from "../credentials/takeOverAccounts";
+import { mustAwaitSource, readAccountLockScope } from "../credentials/takeOverAccounts";
 import { readLastGoodConfig } from "../config/lastGoodOptions";
 import { buildRedoChecksumArgs } from "../config/redoChecksums";
 import type { MysqldServer } from "../server";
@@ -24,6 +25,7 @@ import {
   buildRecreateAgentAccountsSql,
   getReplicationAccount,
 } from "../sql";
+import { buildIsCopyPendingSql } from "../withdrawal/copiedAccounts";
 
 const POLL_MS = 15;
 /** The time for the supervisor to read the last lines of mysqld's error log. */
@@ -63,9 +65,9 @@ export async function startMysqldAndLogIn(server: MysqldServer): Promise<void> {
       if (!isLoginRejected(error) && !isMissingGrantTables(error)) throw error;
       return restartWithRepairedAccounts(server, getErrorMessage(error), extraArgs);
     };
-  const started = (await readAccountLockScope(server))
-    ? startWithRepairedAccounts(server, [])
-    : startWithAioFallback(server);
+  const restricting = await buildRestrictRestoredAccountsSql(server);
+  const started =
+    restricting.length > 0 ? startWithRepairedAccounts(server, []) : startWithStatements(server, [], []);
   await started.catch(repairWith()).catch(repairWith(FORCE_UPGRADE_FLAG));
 }
 
@@ -109,18 +111,11 @@ async function restartWithRepairedAccounts(
   await startWithRepairedAccounts(server, extraArgs);
 }
 
-/**
- * mysqld runs the file before it accepts connections. `offline_mode` would not keep out an outdated account or
- * password that has CONNECTION_ADMIN.
- */
 async function startWithRepairedAccounts(server: MysqldServer, extraArgs: readonly string[]): Promise<void> {
   const secrets = await server.options.secrets();
   const { system } = secrets;
   const own = listAgentAccounts(secrets);
-  const file = join(server.options.paths.runDirectory, "passwords.sql");
-  const lockScope = await readAccountLockScope(server);
   const statements = [
-    "SET sql_log_bin=0",
     ...buildRecreateAgentAccountsSql(secrets),
     buildReplicationPortGrantSql(getReplicationAccount(secrets)),
     buildAddPasswordSql(system, "localhost"),
@@ -129,15 +124,44 @@ async function startWithRepairedAccounts(server: MysqldServer, extraArgs: readon
       own,
       own.accounts.map(({ username: user, host }) => ({ user, host })),
     ),
-    ...(lockScope
-      ? [
-          SET_SESSION_OPTIONS_SQL,
-          ...buildResetAgentPasswordsSql(secrets),
-          ...buildLockCopiedAccountsSql(secrets, lockScope),
-        ]
-      : []),
+    ...(await buildRestrictRestoredAccountsSql(server)),
   ];
-  await writeFile(file, `${statements.join(";\n")};\n`, { mode: 0o600 });
+  await startWithStatements(server, statements, extraArgs);
+}
+
+/** Returns no statements unless the data has just been restored, with accounts that must not log in. */
+async function buildRestrictRestoredAccountsSql(server: MysqldServer): Promise<string[]> {
+  const lockScope = await readAccountLockScope(server);
+  if (!lockScope && !(await mustAwaitSource(server))) return [];
+  const secrets = await server.options.secrets();
+  return [
+    SET_SESSION_OPTIONS_SQL,
+    ...buildResetAgentPasswordsSql(secrets),
+    ...(lockScope ? buildLockCopiedAccountsSql(secrets, lockScope) : buildRevokeBypassSql(secrets)),
+  ];
+}
+
+/** Only the data shows whether a copy of a cluster has locked its accounts yet, so mysqld decides at every start. */
+async function buildRestrictCopiedClusterSql(server: MysqldServer): Promise<string[]> {
+  const copyId = parseCopyLine(await server.userConfig());
+  if (copyId === undefined) return [];
+  const secrets = await server.options.secrets();
+  return [SET_SESSION_OPTIONS_SQL, ...buildRevokeBypassSql(secrets, buildIsCopyPendingSql(copyId))];
+}
+
+/**
+ * mysqld runs the statements, unlogged, before it accepts connections. `offline_mode` would not keep out an outdated
+ * account or password that has CONNECTION_ADMIN.
+ */
+async function startWithStatements(
+  server: MysqldServer,
+  requested: readonly string[],
+  extraArgs: readonly string[],
+): Promise<void> {
+  const statements = [...requested, ...(await buildRestrictCopiedClusterSql(server))];
+  if (statements.length === 0) return startWithAioFallback(server, ...extraArgs);
+  const file = join(server.options.paths.runDirectory, "passwords.sql");
+  await writeFile(file, `${["SET sql_log_bin=0", ...statements].join(";\n")};\n`, { mode: 0o600 });
   try {
     await startWithAioFallback(server, `--init-file=${file}`, ...extraArgs);
   } finally {

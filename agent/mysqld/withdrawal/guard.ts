@@ -19,7 +19,7 @@ import { isStatementRejected, killMysqlConnection, type MysqlSession } from "../
 import { createSerialQueue } from "../../runtime/serialQueue";
 import { isSessionOfUser, isStreamingUsername } from "../../../api/mysql/binlogAccount";
 import { mayMatchClient } from "../../../api/mysql/accountHosts";
-import { areAccountsCopied } from "./copiedAccounts";
+import { readCopiedAccountsState } from "./copiedAccounts";
 import { readWithdrawals } from "./table";
 
 /** Access must end within five seconds, and a replica cluster's replica is two polls away from the change. */
@@ -47,6 +47,8 @@ export interface WithdrawalGuardDependencies {
   readonly session: () => Pick<MysqlSession, "query" | "batch" | "row">;
   /** A file that lasts as long as the pod. */
   readonly stateFile: () => string;
+  /** Resolves to undefined unless the cluster is a copy of another. */
+  readonly readCopyId: () => Promise<string | undefined>;
   /** Runs a change of `init_connect` while no switchover is using it. */
   readonly changeInitConnect: (change: () => Promise<void>) => Promise<void>;
   readonly log: (text: string, fields: Record<string, unknown>) => void;
@@ -55,8 +57,10 @@ export interface WithdrawalGuardDependencies {
 export class WithdrawalGuard {
   /** Unset in a cluster without peers. */
   fetchFromPrimary: FetchWithdrawals | undefined;
-  /** Every login is refused, because the source may have withdrawn any account of the backup. Undefined until read. */
+  /** Every login is refused, because the source may have withdrawn any copied account. Undefined until read. */
   hasCopiedAccounts: boolean | undefined;
+  /** Set in a copy of a cluster. It is pending until this member has the result of `settleCopiedCluster`. */
+  copy: { readonly id: string; readonly isPending: boolean } | undefined;
   private state: GuardState | undefined;
   private readonly serialise = createSerialQueue();
   /** The executed GTID set at the last successful check, so that an idle server is not queried. */
@@ -84,7 +88,7 @@ export class WithdrawalGuard {
       await this.save({ handledSerial: getLatestSerial(earlier, 0), unapplied: [] });
       this.lateLogins = new Map();
       this.fetchedAt = -Infinity;
-      this.hasCopiedAccounts = undefined;
+      this.hasCopiedAccounts = this.copy = undefined;
       await this.refuseCopiedAccounts();
     });
   }
@@ -94,15 +98,19 @@ export class WithdrawalGuard {
     return this.serialise(() => this.refuseCopiedAccounts());
   }
 
-  /** Only a start of mysqld can bring copied accounts, so other clusters are not queried again. */
+  /** Only a start of mysqld or a new copy ID can bring copied accounts, so other clusters are not queried again. */
   private async refuseCopiedAccounts(): Promise<void> {
-    const { session, log } = this.dependencies;
+    const { session, readCopyId, log } = this.dependencies;
     const before = this.hasCopiedAccounts;
-    if (before === false) return;
-    const isCopied = (await areAccountsCopied(session())) ?? before ?? false;
+    const id = await readCopyId();
+    if (before === false && id === this.copy?.id) return;
+    const { awaitsSource = before ?? false, isCopyPending = id !== undefined } =
+      (await readCopiedAccountsState(session(), id)) ?? {};
+    const isCopied = awaitsSource || isCopyPending;
     await this.refuseLogins((await this.load()).unapplied, isCopied);
     this.hasCopiedAccounts = isCopied;
-    if (isCopied && !before) log("refusing all logins until this cluster has caught up with its source", {});
+    this.copy = id === undefined ? undefined : { id, isPending: isCopyPending };
+    if (isCopied && !before) log("refusing all logins until the copied accounts are locked or current", {});
   }
 
   /** Answers a replica. @throws the server's error */

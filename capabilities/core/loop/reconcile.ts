@@ -244,7 +244,7 @@ function buildIdentityEvents(cluster: DefaultedCluster, identity: EnsuredIdentit
   const { folder, isNewCopy } = identity.backups;
   return [
     ...(identity.origin === "known" ? [] : [buildCreatedEvent(cluster, identity)]),
-    ...(isNewCopy && cluster.spec.backup?.stores?.length ? [buildCopyDetectedEvent(folder)] : []),
+    ...(isNewCopy ? [buildCopyDetectedEvent(cluster, folder)] : []),
   ];
 }
 

@@ -6,6 +6,7 @@ import type { V1PodSpec } from "@kubernetes/client-node";
 import { createHash } from "node:crypto";
 import { readForcedDemotion } from "../../../api/kinds/deposed";
 import { ANNOTATION, LABEL, buildClusterLabels } from "../../../api/kinds/labels";
+import { formatCopyLine, readCopyId } from "../../../api/plan/copiedAccounts";
 import { isDynamicOption, type MyCnfOptions } from "../../../api/plan/effectiveOptions";
 import { INSTANCES_GROUP, listDeclaredMembers, type PodTemplateGroup } from "../../../api/kinds/members";
 import { resourceNames } from "../../../api/kinds/names";
@@ -81,7 +82,8 @@ function renderFiles(
 ): Record<string, string> {
   const deposition = readForcedDemotion(cluster);
   const role = `${deposition ? formatDemotionLine(deposition) : ""}${formatWriterEpochLine(readMinimumWriterEpoch(cluster))}`;
-  const file = (of: MyCnfOptions): string => `${renderMyCnf(filterOptions(of, isIncluded.inMyCnf))}${role}`;
+  const comments = role + formatCopyLine(readCopyId(cluster.metadata));
+  const file = (of: MyCnfOptions): string => renderMyCnf(filterOptions(of, isIncluded.inMyCnf)) + comments;
   const pools = Object.entries(poolOptions).map(([pool, own]) => [getPoolMyCnfKey(pool), file(own)] as const);
   const { fileOptions } = cluster.spec;
   return {

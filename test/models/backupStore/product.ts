@@ -103,7 +103,7 @@ export class Controller {
     const identity = { clusterId, formerClusterIds, initialised: true };
     const { folder } = chooseBackupFolder(cluster, { ...identity, isNew: !hasClusterId(cluster) });
     await this.kube.patch(toObjectRef(cluster), {
-      ...buildIdentityPatch(cluster, identity, folder),
+      ...buildIdentityPatch(cluster, identity, { folder }),
       status: {
         clusterId,
         formerClusterIds,

@@ -90,15 +90,17 @@ function readRecordedIdentity(
 export function buildIdentityPatch(
   { metadata }: MySQLCluster,
   identity: ClusterIdentity,
-  backupFolder?: string,
+  backups?: BackupFolderChoice,
 ): object | undefined {
   const { finalizers = [], labels = {}, annotations = {}, resourceVersion, name, uid } = metadata;
-  const desired: Record<string, string> = { [ANNOTATION.clusterId]: identity.clusterId };
+  const desired: Record<string, string | null> = { [ANNOTATION.clusterId]: identity.clusterId };
   if (identity.initialised) desired[ANNOTATION.initialised] = "true";
   if (identity.formerClusterIds.length > 0)
     desired[ANNOTATION.formerClusterIds] = identity.formerClusterIds.join(",");
-  if (backupFolder !== undefined && uid !== undefined)
-    desired[ANNOTATION.backupWriter] = formatBackupWriter(uid, backupFolder);
+  if (backups !== undefined && uid !== undefined)
+    desired[ANNOTATION.backupWriter] = formatBackupWriter(uid, backups.folder);
+  if (backups !== undefined && backups.copyId !== annotations[ANNOTATION.copyId])
+    desired[ANNOTATION.copyId] = backups.copyId ?? null;
   const missing = Object.entries(desired).filter(([key, value]) => annotations[key] !== value);
   const complete =
     finalizers.includes(CLEANUP_FINALIZER) && labels[LABEL.cluster] === name && missing.length === 0;
@@ -161,7 +163,7 @@ export async function ensureClusterIdentity(
   const initialised = rest.initialised || (await hasPublishedPrimary(kube, cluster, clusterId));
   const identity = { clusterId, ...rest, initialised };
   const backups = chooseBackupFolder(cluster, { ...identity, ...sources, isNew: origin === "new" });
-  const patch = buildIdentityPatch(cluster, identity, backups.folder);
+  const patch = buildIdentityPatch(cluster, identity, backups);
   const stored = patch ? await kube.patch<MySQLCluster>(toObjectRef(cluster), patch) : cluster;
   return { ...identity, cluster: await guardSiteRole(kube, stored, identity), origin, sources, backups };
 }

@@ -1,8 +1,9 @@
-/** Tests which backup folder a cluster writes to after it has been copied, re-created or upgraded. */
+/** Tests the backup folder and the copy ID of a cluster that has been copied, re-created or upgraded. */
 import { beforeEach, describe, expect, test } from "vitest";
 import { getBackupFolder } from "../../../../api/kinds/backupFolder";
 import { ANNOTATION } from "../../../../api/kinds/labels";
 import type { MySQLCluster } from "../../../../api/kinds/mysqlcluster";
+import { parseCopyLine } from "../../../../api/plan/copiedAccounts";
 import type { KubeObject } from "../../../../lib/kube/objects";
 import { ClusterTestHarness } from "../../../../test/kit/controller/clusterHarness";
 import { buildSampleCluster } from "../../../../test/kit/controller/fakes";
@@ -60,6 +61,14 @@ async function readFolder(): Promise<string | undefined> {
   return first;
 }
 
+/** The members lock the accounts once for each such ID. */
+function readMountedCopyId(): string | undefined {
+  const config = harness.kube.find<KubeObject & { data: Record<string, string> }>(
+    "ConfigMap retail/shop-config",
+  );
+  return parseCopyLine(config?.data["my.cnf"] ?? "");
+}
+
 beforeEach(async () => {
   harness = new ClusterTestHarness();
   await harness.createReadyCluster(SPEC);
@@ -77,7 +86,7 @@ describe("a cluster continues the folder of its ID", () => {
     ["after its Secret was restored", [copySecret]],
     [
       "after a tool applied another object's annotation",
-      [() => annotate(CLUSTER, { [ANNOTATION.backupWriter]: THIRD_UID })],
+      [() => annotate(CLUSTER, { [ANNOTATION.backupWriter]: THIRD_UID, [ANNOTATION.copyId]: THIRD_UID })],
     ],
     ["when it is re-created over its retained volumes and Secrets", [applyManifest]],
     ["when only the MySQLCluster is restored, in place", [copyCluster]],
@@ -86,6 +95,7 @@ describe("a cluster continues the folder of its ID", () => {
     for (const step of steps) step();
     expect(await readFolder()).toBe(id);
     expect(harness.events("CopyDetected")).toEqual([]);
+    expect(readMountedCopyId()).toBeUndefined();
   });
 });
 
@@ -99,7 +109,10 @@ describe("a cluster writes to a separate folder", () => {
   ])("%s", async (_, steps) => {
     for (const step of steps) step();
     expect(await readFolder()).toBe(copyFolder);
-    expect(harness.events("CopyDetected")).toEqual([expect.stringContaining(copyFolder)]);
+    expect(harness.events("CopyDetected")).toEqual([
+      expect.stringMatching(`apply their MySQLUsers.*${copyFolder}`),
+    ]);
+    expect(readMountedCopyId()).toBe(COPY_UID);
   });
 
   test("when a user gives it the ID of existing volumes", async () => {
@@ -125,20 +138,26 @@ describe("a copy", () => {
     ],
   ])("keeps its folder %s", async (_, steps) => {
     for (const step of steps) step();
-    expect(await readFolder()).toBe(copyFolder);
+    expect([await readFolder(), readMountedCopyId()]).toEqual([copyFolder, COPY_UID]);
+  });
+
+  test("gets no copy ID if it was recognised before 0.8.0", async () => {
+    for (const key of [CLUSTER, SECRET]) annotate(key, { [ANNOTATION.copyId]: undefined });
+    expect([await readFolder(), readMountedCopyId()]).toEqual([copyFolder, undefined]);
   });
 
   test("does not share its folder with a copy of itself", async () => {
     copySecret("third-secret");
     copyCluster(THIRD_UID);
     expect(await readFolder()).toBe(`${id}-copy-33333333`);
+    expect(readMountedCopyId()).toBe(THIRD_UID);
   });
 
   test("continues the original's folder once a user names it as the writer", async () => {
     annotate(CLUSTER, { [ANNOTATION.backupWriter]: COPY_UID });
     expect(await readFolder()).toBe(id);
     applyManifest(THIRD_UID);
-    expect(await readFolder()).toBe(id);
+    expect([await readFolder(), readMountedCopyId()]).toEqual([id, COPY_UID]);
   });
 
   test("passes no suffix to a new cluster that reuses its Secrets", async () => {
@@ -148,6 +167,7 @@ describe("a copy", () => {
     const folder = await readFolder();
     expect(folder).toBe(harness.cluster().status?.clusterId);
     expect(folder).not.toContain(id);
+    expect(readMountedCopyId()).toBeUndefined();
   });
 
   test("is followed in its own folder by a replica cluster that refers to it", () => {

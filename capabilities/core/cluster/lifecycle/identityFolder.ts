@@ -10,6 +10,7 @@ import {
 import type { ClusterEvent } from "../../../../api/kinds/events";
 import { ANNOTATION } from "../../../../api/kinds/labels";
 import type { MySQLCluster } from "../../../../api/kinds/mysqlcluster";
+import { readCopyId } from "../../../../api/plan/copiedAccounts";
 import type { KubeObject } from "../../../../lib/kube/objects";
 
 export interface BackupFolderEvidence {
@@ -24,16 +25,24 @@ export interface BackupFolderChoice {
   readonly folder: string;
   /** Set only when the copy is first recognised. */
   readonly isNewCopy?: true;
+  /** See `ANNOTATION.copyId`. A copy that was recognised before 0.8.0 has none. */
+  readonly copyId?: string | undefined;
 }
 
 export function chooseBackupFolder(
   cluster: Pick<MySQLCluster, "metadata" | "status">,
   evidence: BackupFolderEvidence,
 ): BackupFolderChoice {
-  const folder = evidence.isNew ? evidence.clusterId : findOwnFolder(cluster, evidence);
-  return folder === undefined
-    ? { folder: formatCopyFolder(evidence.clusterId, cluster.metadata.uid), isNewCopy: true }
-    : { folder };
+  const { clusterId, isNew, systemSecret } = evidence;
+  const { metadata } = cluster;
+  if (isNew) return { folder: clusterId };
+  const folder = findOwnFolder(cluster, evidence);
+  if (folder === undefined)
+    return { folder: formatCopyFolder(clusterId, metadata.uid), isNewCopy: true, copyId: metadata.uid };
+  // A tool may replace the cluster's annotations, or apply those of another object.
+  const secret = systemSecret?.metadata;
+  const record = secret && readInheritedFolder(secret, clusterId) !== undefined ? secret : metadata;
+  return { folder, copyId: readCopyId(record) };
 }
 
 /** Only one MySQLCluster at a time can use this Secret, so a cluster that is re-created in place inherits it. */
@@ -66,7 +75,16 @@ function findOwnFolder(
   return lastFolder?.replace(getFolderClusterId(lastFolder), () => clusterId);
 }
 
-export const buildCopyDetectedEvent = (folder: string): ClusterEvent => ({
-  reason: "CopyDetected",
-  message: `This cluster has the ID of a cluster that may still be running, so it writes its backups and binary log archive to the separate folder ${folder}. It cannot be restored from that folder until it has a backup of its own.`,
-});
+export function buildCopyDetectedEvent({ spec }: Pick<MySQLCluster, "spec">, folder: string): ClusterEvent {
+  const sentences = [
+    "This cluster is a copy of a cluster that may still be running, and that may have withdrawn accounts since.",
+    spec.replicaOf
+      ? "A replica cluster refuses clients until it has caught up with its source."
+      : "The copied accounts are locked: apply their MySQLUsers with the current Secrets, and run ALTER USER ... ACCOUNT UNLOCK for each account that was created in SQL and should keep its access.",
+  ];
+  if (spec.backup?.stores?.length)
+    sentences.push(
+      `It writes its backups and binary log archive to the separate folder ${folder}, and cannot be restored from there until it has a backup of its own.`,
+    );
+  return { reason: "CopyDetected", message: sentences.join(" ") };
+}

@@ -5,6 +5,7 @@
 import { formatBackupWriter, getBackupFolder } from "../../../../api/kinds/backupFolder";
 import { ANNOTATION } from "../../../../api/kinds/labels";
 import { resourceNames } from "../../../../api/kinds/names";
+import { readCopyId } from "../../../../api/plan/copiedAccounts";
 import type { DefaultedCluster } from "../cluster";
 import {
   buildClusterOwnerReference,
@@ -98,7 +99,12 @@ function diffBackupWriter(
 ): Annotations | undefined {
   if (cluster === undefined || uid === undefined) return undefined;
   const writer = formatBackupWriter(uid, getBackupFolder(cluster, clusterId));
-  return annotations[ANNOTATION.backupWriter] === writer ? undefined : { [ANNOTATION.backupWriter]: writer };
+  const copyId = readCopyId(cluster.metadata);
+  const changes = {
+    ...(annotations[ANNOTATION.backupWriter] !== writer && { [ANNOTATION.backupWriter]: writer }),
+    ...(annotations[ANNOTATION.copyId] !== copyId && { [ANNOTATION.copyId]: copyId ?? null }),
+  };
+  return Object.keys(changes).length === 0 ? undefined : changes;
 }
 
 /** Parses a comma-separated annotation. */

@@ -138,8 +138,12 @@ beforeAll(async () => {
     "CREATE USER report IDENTIFIED BY 'Report-1' DEFAULT ROLE gone",
     "CREATE USER dropped IDENTIFIED BY 'Dropped-1'",
     "CREATE USER barred ACCOUNT LOCK",
-    // This privilege lets an account log in to a member that is still closed.
+    // These privileges let an account past `offline_mode` and `init_connect`.
     "GRANT CONNECTION_ADMIN ON *.* TO dropped",
+    "CREATE ROLE administrators",
+    "GRANT SUPER, CONNECTION_ADMIN ON *.* TO administrators",
+    "GRANT administrators TO report",
+    "SET DEFAULT ROLE ALL TO report",
     "CREATE DEFINER = gone VIEW app.totals AS SELECT SUM(id) total FROM app.orders",
   );
   await sourceController.close();
@@ -259,18 +263,17 @@ async function startReplicaCluster(members: number, { isFar = false } = {}) {
   copy = cluster;
   Object.assign(sites.clusters, { a: source, b: cluster });
   await initialiseCluster(cluster, LIMIT_MS);
-  // `init_connect` does not run for `dropped`, which has CONNECTION_ADMIN.
-  const listAdmittedByMember = () =>
-    Promise.all(
-      cluster.instances.map(async ({ host }) =>
-        (await listAdmitted(host)).filter((one) => !one.startsWith("dropped:")),
-      ),
-    );
+  const listAdmittedByMember = () => Promise.all(cluster.instances.map(({ host }) => listAdmitted(host)));
   return { sites, listAdmittedByMember };
 }
 
 test("a replica cluster admits no login of its backup on any member, until it has caught up", async () => {
-  await runAsAgent(primary, "ALTER USER report IDENTIFIED BY 'Report-2'");
+  await runAsAgent(
+    primary,
+    "ALTER USER report IDENTIFIED BY 'Report-2'",
+    // The replica cluster has already revoked these, which must not stop its replication.
+    "REVOKE SUPER, CONNECTION_ADMIN ON *.* FROM administrators",
+  );
   logins.push("report:Report-2");
   const { sites, listAdmittedByMember } = await startReplicaCluster(2);
   expect(await listAdmittedByMember()).toEqual([[], []]);
