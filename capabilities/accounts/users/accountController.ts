@@ -449,6 +449,8 @@ export class AccountController {
   /** Returns the hashes of the passwords that both MySQL and all proxies accept. */
   private getAcceptedHashes(user: UserResource): ReadonlySet<string> {
     const hashes = [...(this.appliedHashes.get(getAccountResourceKey(user)) ?? [])];
+    // The proxies never learn the password of a locked account.
+    if (user.spec.locked === true) return new Set(hashes);
     return new Set(hashes.filter((hash) => this.proxies.hasPropagated(getRecordClusterKey(user), hash)));
   }
 

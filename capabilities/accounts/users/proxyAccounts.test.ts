@@ -92,3 +92,19 @@ test("tells the primary about MySQL Router even when no account is declared", as
   await harness.reconcile();
   expect(harness.agents.desiredAccounts).toMatchObject({ users: [], behindRouter: true });
 });
+
+test.each([true, false])(
+  "a rotation waits for ProxySQL only if the account can log in (locked: %s)",
+  async (locked) => {
+    const harness = new AccountsTestHarness();
+    harness.changeCluster({ proxy: { type: "proxysql" } });
+    harness.applyUser("api", { locked });
+    await harness.reconcile();
+    const { password } = harness.readSecret("api-mysql");
+    harness.now = new Date(harness.now.getTime() + 60_000);
+    const annotations = { "porpoise.dev/rotate": harness.now.toISOString() };
+    harness.kube.update(harness.find("MySQLUser retail/api"), { metadata: { annotations } });
+    await harness.reconcile(4);
+    expect(harness.readSecret("api-mysql")["password"] !== password).toBe(locked);
+  },
+);
