@@ -33,6 +33,8 @@ export interface MysqlSeries {
   readonly jsonHoursMax?: number;
   /** Of two accounts whose hosts are in CIDR notation, a client gets the wider one. Seen in 8.0.33 and 8.4.2. */
   readonly prefersWiderCidr?: boolean;
+  /** After COM_CHANGE_USER, the previous account's roles stay active. Seen in 8.4.2. */
+  readonly keepsRolesOnUserChange?: boolean;
   /** Variables that are set on the running server unless the user configures them. */
   readonly runtimeDefaults?: Readonly<Record<string, string>>;
 }
@@ -46,7 +48,12 @@ export const DEFINER_PRIVILEGES = {
   now: ["SET_ANY_DEFINER", "ALLOW_NONEXISTENT_DEFINER"],
 } as const;
 
-const BEFORE_9 = { lacksTypes: ["vector"], jsonHoursMax: 31, prefersWiderCidr: true };
+const BEFORE_9 = {
+  lacksTypes: ["vector"],
+  jsonHoursMax: 31,
+  prefersWiderCidr: true,
+  keepsRolesOnUserChange: true,
+};
 const SINCE_8_4 = {
   definerPrivileges: DEFINER_PRIVILEGES.now,
   resetBinlogSql: "RESET BINARY LOGS AND GTIDS",

@@ -197,8 +197,16 @@ export class UserAccessChecker {
     client: Client & Pick<Session, "member">,
     permissions: Permissions,
     subject: string,
-  ) {
+  ): Promise<Problem[]> {
     if (!this.hasChanged) return [];
+    // A proxy can pass on a server connection that an account of another history has used.
+    const [{ roles } = {}] = await runQuery(client.connection, "SELECT CURRENT_ROLE() roles");
+    if (
+      String(roles)
+        .match(/\bh\d+x/g)
+        ?.some((prefix) => prefix !== state.prefix)
+    )
+      return [{ kind: "final", message: `${subject} has inherited the roles ${roles}` }];
     const shown = await readShownRights(client, state);
     const listed = [...shown, ...permissions.required].map((right) => [right, shown.has(right)] as const);
     const outcomes = await tryStatements(client, state, client.member === this.shared.primary);

@@ -5,7 +5,7 @@ import { initialiseCluster, startRelaxedCluster } from "../kit/loopback/steps";
 import { LoopbackAccountsController } from "../kit/process/accountsController";
 import type { LoopbackCluster, LoopbackInstance } from "../kit/process/cluster";
 import { waitFor } from "../kit/waits";
-import { applyResource, findResource, type ResourceName } from "./admission";
+import { applyResource, findResource, validateUserWithoutProxy, type ResourceName } from "./admission";
 import { toResourceName } from "./checkResources";
 import { readShownRights, tryLogin, tryStatements, type ClientCertificate } from "./client";
 import { buildCopyState } from "./model/copy";
@@ -35,7 +35,7 @@ export class RestoredCopy {
   static async use(shared: SharedCluster, work: (copy: RestoredCopy) => Promise<void>): Promise<void> {
     const cluster = await startCopy(shared);
     const { spec } = shared.controller.kube.all("MySQLCluster")[0] as { spec?: object };
-    const controller = new LoopbackAccountsController(cluster, spec);
+    const controller = new LoopbackAccountsController(cluster, spec, validateUserWithoutProxy);
     try {
       const primary = await initialiseCluster(cluster, CLUSTER_TIMEOUT_MS);
       const { certificate: cert, key } = await cluster.authority.issue(["client"], []);

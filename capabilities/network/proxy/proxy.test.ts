@@ -56,6 +56,16 @@ test("builds a MySQL Router pod that includes HAProxy", () => {
   );
 });
 
+test.each([
+  ["8.0", 0],
+  ["8.4", 0],
+  ["9.7", 4000],
+])("with MySQL %s, Router keeps at most %i server connections for other clients", (version, count) => {
+  const text = JSON.stringify(buildObjects({ type: "router" }, { version }));
+  expect(text).toContain(`max_idle_server_connections=${count}\\n`);
+  expect(text.includes("connection_sharing_delay")).toBe(count === 0);
+});
+
 test("builds a ProxySQL pod that reads passwords only from a Secret", () => {
   expectToMatchGoldenFile(
     buildObjects({ type: "proxysql", config: "default_query_timeout=3600000" }),

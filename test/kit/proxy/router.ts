@@ -8,6 +8,7 @@ import { hasRsaKey } from "../../../capabilities/network/proxy/reconcile";
 import { buildRouterConfig, buildRouterStartScript } from "../../../capabilities/network/proxy/router/config";
 import type { TlsRules } from "../../../capabilities/network/proxy/tlsRules";
 import type { TestProcessGroup } from "../monitoring/processes";
+import { TESTED_MYSQL_VERSION } from "../process/mysqlPackage";
 import { MYSQL_ROUTER_PACKAGES } from "./packages";
 
 /** Builds the sidecar's MySQL Router configuration for a pod at `host`. */
@@ -59,7 +60,13 @@ export async function prepareMysqlRouter(
   const certificate = { digest: "", isExternal: false, hasRsaKey: hasRsaKey(pem) };
   await writeFile(
     configFile,
-    buildRouterConfig(proxy, { runDirectory, tlsDirectory, certificate, tlsRules }),
+    buildRouterConfig(proxy, {
+      runDirectory,
+      tlsDirectory,
+      certificate,
+      tlsRules,
+      mysqlVersion: TESTED_MYSQL_VERSION,
+    }),
   );
   const command = buildRouterStartScript({
     configFile,

@@ -2,6 +2,7 @@
  * Builds the MySQL Router configuration: one port that routes each statement to the primary or a replica. Its
  * backends are the ports of HAProxy in the same pod, so the configuration does not depend on the members.
  */
+import { getSeriesFeatures } from "../../../../api/mysql/series";
 import { PROXY_PATHS, PROXY_PORTS, type RouterMetadataConfig } from "../../../../api/wire/proxy";
 import {
   DEFAULT_MAX_PROXY_CONNECTIONS,
@@ -18,7 +19,12 @@ export interface RouterEnvironment {
   readonly tlsDirectory: string;
   readonly certificate: ProxyCertificateInfo;
   readonly tlsRules: TlsRules;
+  /** The primary's version, which is the last to change in an upgrade. */
+  readonly mysqlVersion: string | number;
 }
+
+/** Router takes an idle client's server connection after the delay, or when it retries after error 1040. */
+const KEEP_SERVER_CONNECTIONS = [`connection_sharing_delay=${365 * 86_400}`, "connect_retry_timeout=0"];
 
 export const ROUTER_PATHS = {
   runDirectory: `${PROXY_PATHS.run}/router`,
@@ -38,6 +44,8 @@ function buildPreamble(
   environment: RouterEnvironment,
 ): string[] {
   const { runDirectory, tlsDirectory, certificate } = environment;
+  // A client must not inherit another account's roles, which change the grants that MySQL applies to it.
+  const mayPassOnConnections = !getSeriesFeatures(environment.mysqlVersion).keepsRolesOnUserChange;
   return [
     "[DEFAULT]",
     "unknown_config_option=error",
@@ -48,6 +56,7 @@ function buildPreamble(
     `keyring_path=${runDirectory}/${KEYRING_FILE}`,
     `master_key_path=${runDirectory}/${KEYRING_FILE}.key`,
     `max_total_connections=${maxConnections}`,
+    ...(mayPassOnConnections ? [] : KEEP_SERVER_CONNECTIONS),
     "",
     "[logger]",
     "level=warning",
@@ -56,7 +65,7 @@ function buildPreamble(
     `threads=${computeProxyThreads(resources)}`,
     "",
     "[connection_pool]",
-    `max_idle_server_connections=${maxConnections}`,
+    `max_idle_server_connections=${mayPassOnConnections ? maxConnections : 0}`,
     "",
     "[metadata_cache:porpoise]",
     "cluster_type=gr",

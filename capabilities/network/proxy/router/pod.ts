@@ -38,6 +38,7 @@ export const routerKind: ProxyKind = {
       ...ROUTER_PATHS,
       certificate,
       tlsRules: getClusterTlsRules(cluster.spec),
+      mysqlVersion: cluster.status?.version ?? cluster.spec.version,
     }),
   }),
   buildSidecarSettings: (input) => ({
