@@ -1,5 +1,6 @@
 /** Implements the handlers of both HTTP servers, using the topology, the intent and the mysqld snapshot. */
 import { randomUUID } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterIntent } from "../../api/wire/intent";
 import type { MemberStatus } from "../../api/wire/memberStatus";
 import { getErrorMessage } from "../../utils/errorMessage";
@@ -84,6 +85,9 @@ export interface AgentApiDependencies {
  */
 const STUCK_LOOP_THRESHOLD_MS = 30_000;
 
+/** A new proxy gets its first route after this long, even if mysqld does not respond. */
+const NEW_PROXY_WAIT_MS = 1_000;
+
 /** Identifies this process, so that the controller resends the passwords after an agent restart. */
 const PROCESS_ID = randomUUID();
 
@@ -153,6 +157,7 @@ function reportStaleness(
 }
 
 function createDrainHandlers({
+  mysql,
   replicaDrain,
   serviceProbe,
 }: AgentApiDependencies): Pick<
@@ -162,7 +167,14 @@ function createDrainHandlers({
   return {
     countConnections: () => replicaDrain.countConnections().catch(toConflictResponse),
     drainConnections: () => replicaDrain.closeConnections().catch(toConflictResponse),
-    listAccountHosts: () => replicaDrain.listAccountHosts().catch(toConflictResponse),
+    // Forwarding would hide a proxy's address, and with it the reason to refuse a login. No forwarder matches these.
+    listAccountHosts: () =>
+      replicaDrain
+        .listAccountHosts()
+        .then(
+          (found) => ({ ...found, hosts: [...found.hosts, ...mysql.listRefusedProxies()] }),
+          toConflictResponse,
+        ),
     async drainForwardedConnections(body) {
       const request = parseWireMessage(FORWARDED_DRAIN_REQUEST_SCHEMA, body);
       if (typeof request === "string") return { status: 400, reason: request };
@@ -305,6 +317,11 @@ export function createHealthEndpoints(
     servesReads: () => canServeReads(dependencies),
     pollRoute: (after, proxyName, isPreparing) =>
       dependencies.proxies.poll(after, { proxyName, isPreparing }),
+    recordProxy: (address) =>
+      Promise.race([
+        dependencies.mysql.recordProxy(address),
+        sleep(NEW_PROXY_WAIT_MS, undefined, { ref: false }),
+      ]),
     status: () => redactMemberStatus(collectMemberStatus(dependencies)),
     metrics: () => metrics.text(),
     metricsContentType: metrics.contentType,

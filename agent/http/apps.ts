@@ -115,6 +115,8 @@ export interface AgentHealthEndpoints {
    * name of a proxy that can pause its clients (publish/pauseProxies.ts).
    */
   pollRoute(after?: string, holder?: string, isPreparing?: boolean): Promise<AgentRoute>;
+  /** Only proxies request the route, so this is how a member learns their addresses. */
+  recordProxy?(address: string): Promise<void>;
   status(): MemberStatus;
   metrics(): Promise<string>;
   readonly metricsContentType: string;
@@ -284,6 +286,8 @@ export function createAgentHealthApp(probes: AgentHealthEndpoints): Express {
     const [after, holder] = [request.query["after"], request.query["holds"]].map((value) =>
       typeof value === "string" ? value : undefined,
     );
+    const address = request.socket.remoteAddress?.replace(/^::ffff:/, "");
+    if (address !== undefined) await probes.recordProxy?.(address);
     response.json(await probes.pollRoute(after, holder, request.query["preparing"] === "1"));
   });
   app.get("/metrics", async (_request, response) => {

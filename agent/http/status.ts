@@ -117,6 +117,7 @@ export function buildMemberStatus(input: MemberStatusInput): MemberStatus {
     heldEvents: snapshot.heldEvents,
     binlogAccounts: snapshot.binlogAccounts,
     lockedAccounts: snapshot.lockedAccounts,
+    accountsRefusedBehindProxy: snapshot.accountsRefusedBehindProxy,
     unusedBinlogUsers: snapshot.unusedBinlogUsers,
     replicaClusters: snapshot.replicaClusters,
     accountsDue: snapshot.needsAccountProvisioning,

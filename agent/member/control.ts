@@ -99,6 +99,10 @@ export interface DeclaredAccountsPort extends Pick<AuthCacheWarmer, "addPassword
   /** @throws Error if mysqld does not respond */
   listWithdrawals(after: number): Promise<WithdrawalsResponse>;
   followWithdrawals(fetchFromPrimary: FetchWithdrawals): void;
+  /** Never rejects. */
+  recordProxy(address: string): Promise<void>;
+  /** Returns the addresses of the proxies through which some account is refused. */
+  listRefusedProxies(): readonly string[];
 }
 
 export interface MysqldProcessControl {

@@ -10,6 +10,7 @@ import type { AccountsReport } from "../../api/wire/accountsReport";
 import type { WriterRoleResponse, WriterRoleRequest } from "../../api/wire/site";
 import { watchMysqldMemory, type MemoryWatcher } from "./health/memory";
 import type { DesiredAccounts } from "../../api/wire/users";
+import { MAX_LOCKED_ACCOUNTS } from "../../api/wire/lockedAccounts";
 import type { WithdrawalsResponse } from "../../api/wire/withdrawals";
 import { CORRUPTION_POLL_INTERVAL_MS } from "../mysqld/storage/corruption";
 import { createDiskIo } from "./health/diskIo";
@@ -263,6 +264,7 @@ export abstract class ManagedMysqld implements MemberMysqld {
       heldEvents: this.scheduler.holds,
       binlogAccounts: this.binlogReaders.accounts,
       lockedAccounts: this.listLockedCopies(),
+      accountsRefusedBehindProxy: this.listExposedAccounts(),
       unusedBinlogUsers: this.binlogReaders.unusedUsers,
       replicaClusters: this.replicaClusters,
       externalReaders: this.externalReaders,
@@ -297,6 +299,19 @@ export abstract class ManagedMysqld implements MemberMysqld {
   followWithdrawals(fetchFromPrimary: FetchWithdrawals): void {
     this.server.withdrawals.fetchFromPrimary = async (after) =>
       (await fetchFromPrimary(after)) ?? fetchSourceWithdrawals(this.server, this.site.status, after);
+  }
+
+  recordProxy(address: string): Promise<void> {
+    return this.server.withdrawals.recordProxy(address);
+  }
+
+  listRefusedProxies(): readonly string[] {
+    return [...new Set(this.server.withdrawals.exposed.flatMap(({ proxies }) => proxies))];
+  }
+
+  private listExposedAccounts(): string[] | undefined {
+    const accounts = this.server.withdrawals.exposed.slice(0, MAX_LOCKED_ACCOUNTS);
+    return accounts.length === 0 ? undefined : accounts.map(({ user, host }) => `${user}@${host}`);
   }
 
   protected pollWithdrawals(): void {

@@ -69,6 +69,7 @@ export interface MysqldSnapshot {
   readonly heldEvents?: MemberStatus["heldEvents"];
   readonly binlogAccounts?: MemberStatus["binlogAccounts"];
   readonly lockedAccounts?: MemberStatus["lockedAccounts"];
+  readonly accountsRefusedBehindProxy?: readonly string[];
   readonly unusedBinlogUsers?: readonly string[];
   readonly replicaClusters?: MemberStatus["replicaClusters"];
   readonly needsAccountProvisioning?: true;

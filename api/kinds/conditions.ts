@@ -55,7 +55,7 @@ export const CONDITION_REASONS = {
   LocksGranted: ["BlockedBySession"],
   PreflightPassed: ["Checking", "ProblemsFound", "Error"],
   FormerSourceIdle: ["WrittenAfterCutover"],
-  AccountsSettled: ["PasswordCompromised", "SecretOutdated", "DefinerKept"],
+  AccountsSettled: ["PasswordCompromised", "SecretOutdated", "HostBehindProxy", "DefinerKept"],
   EventsReleased: ["HeldAfterRestore"],
   AgentsPatched: ["DataSafetyFixMissing"],
   Replicating: ["Lagging", "Broken", "Diverged", "Restarting"],

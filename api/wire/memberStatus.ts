@@ -407,6 +407,8 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
   binlogAccounts: maybe(BINLOG_ACCOUNTS_SCHEMA),
   /** On a writable primary, once it has read its accounts. */
   lockedAccounts: maybe(LOCKED_ACCOUNTS_SCHEMA),
+  /** The accounts, as user@host, whose restricted host matches a proxy's address. */
+  accountsRefusedBehindProxy: maybe(listSchema(stringSchema)),
   /** The users that have retained direct access to the binary log, and have long not used it on this member. */
   unusedBinlogUsers: maybe(listSchema(stringSchema)),
   /** On the primary: the accounts from the Secrets have not been created or checked yet. */

@@ -15,7 +15,7 @@ test("enabling a proxy describes the new route and warns about client addresses"
   expect(changed({}, haproxy)).toEqual([
     "plan: online: proxy.type default -> haproxy",
     "plan: proxy: Service shop routes to shop-proxy as soon as a proxy pod is ready",
-    "advice: MySQL sees the proxy's address, so an account with a host, made with SQL, admits all of its clients or none.",
+    "advice: MySQL sees the proxy's address, so accounts made with SQL for specific hosts cannot log in through it.",
     "plan: service: shop-proxy is created",
   ]);
 });

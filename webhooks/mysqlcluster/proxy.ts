@@ -91,7 +91,7 @@ function describeTypeChange(clusterName: string, { before, after }: SpecChange):
     ),
     createAdvice(
       path,
-      "MySQL sees the proxy's address, so an account with a host, made with SQL, admits all of its clients or none.",
+      "MySQL sees the proxy's address, so accounts made with SQL for specific hosts cannot log in through it.",
     ),
     ...accounts,
   ];

@@ -194,7 +194,8 @@ test.each<[string, Partial<DesiredUser>, Partial<DesiredUser>, string[], string 
   ],
   ["adds nothing", READ_APP, { hosts: ["%"] }, [], undefined],
   ["has other clients", { ...NONE, adopt: true }, { hosts: ["localhost"] }, [], undefined],
-])("denies shared access beside a namesake made with SQL that %s", (_, edit, other, changes, problem) => {
+])("denies shared access beside a namesake made with SQL that %s", (...row) => {
+  const [, edit, other, changes, problem] = row;
   const namesakes = buildAccounts({ ...READ_APP, ...other }, { owner: undefined });
   const spec = { ...edit, hosts: ["10.%"] };
   const plan = planEdit(spec, spec, { namesakes });

@@ -58,6 +58,22 @@ function findGainedScope(account: MysqlAccountState, offered: ScopedPrivileges):
   return scope && formatDeclaredScope(scope);
 }
 
+/** `hasClients` means that clients of `declared` can log in as `other`. A local account has no application as a client. */
+function findSharedScopes(
+  other: ExistingMysqlAccount,
+  declared: MysqlAccountState,
+  hasClients: boolean,
+): Partial<Record<"given" | "taken", string>> {
+  if (isLocalHost(other.host)) return {};
+  const routines = other.routines.map(
+    (one) => [formatExactDatabaseScope(one.database), one.privileges] as const,
+  );
+  return {
+    given: findGainedScope(declared, [...other.privileges, ...routines]),
+    taken: hasClients ? findGainedScope(other, [...declared.privileges]) : undefined,
+  };
+}
+
 export interface NamesakeConflict {
   readonly account: ExistingMysqlAccount;
   /** The declared clients would get more than the spec says, so the declared accounts must be locked. */
@@ -82,16 +98,9 @@ export function findNamesakeConflict(
   const [affected] = overlapping;
   if (!affected || declared.some(({ host }) => host === other.host)) return undefined;
   const isLeftOut = adopts && !isDeclared && !other.isClosed;
-  const isRemote = !isLocalHost(other.host);
-  const hasClients = isRemote && !isDeclared && !isLeftOut && !other.locked;
-  const routines = other.routines.map(
-    (one) => [formatExactDatabaseScope(one.database), one.privileges] as const,
-  );
-  const given = isRemote ? findGainedScope(affected, [...other.privileges, ...routines]) : undefined;
-  const taken =
-    hasClients && overlapping.some(({ host }) => hostMayShadow(other.host, host))
-      ? findGainedScope(other, [...affected.privileges])
-      : undefined;
+  const mayLogIn = !isDeclared && !isLeftOut && !other.locked;
+  const isPreferred = overlapping.some(({ host }) => hostMayShadow(other.host, host));
+  const { given, taken } = findSharedScopes(other, affected, mayLogIn && isPreferred);
   const effects = [
     isLeftOut && "is locked because the adoption left it out",
     given && `shares its privileges on ${given} with the clients of ${affected.host}`,

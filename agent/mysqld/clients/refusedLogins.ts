@@ -14,6 +14,11 @@ export interface MysqlAccount {
   readonly host: string;
 }
 
+/** An account with a restricted host that matches these addresses or names of proxies. */
+export interface ExposedAccount extends MysqlAccount {
+  readonly proxies: readonly string[];
+}
+
 /** In hexadecimal, because the statement runs under the user's sql_mode and character set. */
 const toHex = (text: string): string => `0x${Buffer.from(text).toString("hex")}`;
 
@@ -26,9 +31,20 @@ function buildAccountCondition(accounts: readonly MysqlAccount[]): string {
 const buildRefusal = (condition: string, text: string): string =>
   `DO UUID_TO_BIN(IF(${condition}, _ascii ${toHex(text)}, NULL))`;
 
-/** Returns "" if there are no accounts. */
-export const buildLoginRefusal = (accounts: readonly MysqlAccount[]): string =>
-  accounts.length === 0 ? "" : buildRefusal(buildAccountCondition(accounts), LOGIN_REFUSAL_TEXT);
+/** `exposed` are refused only through a proxy. Returns "" if there are no accounts. */
+export function buildLoginRefusal(
+  accounts: readonly MysqlAccount[],
+  exposed: readonly ExposedAccount[] = [],
+): string {
+  const isWithdrawn = buildAccountCondition(accounts);
+  if (exposed.length === 0) return accounts.length === 0 ? "" : buildRefusal(isWithdrawn, LOGIN_REFUSAL_TEXT);
+  const proxies = [...new Set(exposed.flatMap((one) => one.proxies))].map(toHex).sort();
+  const isProxied = `SUBSTRING_INDEX(CAST(USER() AS BINARY), ${toHex("@")}, -1) IN (${proxies.join(",")})`;
+  return buildRefusal(
+    `${isWithdrawn} OR (${isProxied} AND ${buildAccountCondition(exposed)})`,
+    `${LOGIN_REFUSAL_TEXT}, or restricted host behind a proxy`,
+  );
+}
 
 const SOCKET_SUFFIX = "@localhost";
 const IS_OVER_NETWORK = `RIGHT(CAST(USER() AS BINARY), ${SOCKET_SUFFIX.length}) <> ${toHex(SOCKET_SUFFIX)}`;

@@ -1,10 +1,18 @@
 /**
  * Ends the sessions of accounts that have lost access, which MySQL would keep open with their privileges. Until
- * a replica has applied the change, it also refuses the account's new connections. Nothing here writes to the
- * database, so it cannot create an errant transaction or stop an applier (docs/adr/0117).
+ * a replica has applied the change, it also refuses the account's new connections. It does both for the accounts
+ * that a proxy would expose (proxiedLogins.ts). Nothing here writes to the database, so it cannot create an errant
+ * transaction or stop an applier (docs/adr/0117).
  */
 import { readFile, rename, writeFile } from "node:fs/promises";
-import { countSchema, listSchema, objectSchema, parseWireMessageJson } from "../../../api/wire/schema";
+import {
+  countSchema,
+  listSchema,
+  maybe,
+  objectSchema,
+  parseWireMessageJson,
+  stringSchema,
+} from "../../../api/wire/schema";
 import { WITHDRAWAL_SCHEMA, type Withdrawal, type WithdrawalsResponse } from "../../../api/wire/withdrawals";
 import { getErrorMessage } from "../../../utils/errorMessage";
 import { groupByKey } from "../../../utils/groupBy";
@@ -14,12 +22,14 @@ import {
   buildSetLoginRefusalSql,
   COPIED_ACCOUNTS_REFUSAL,
   findLoginRefusal,
+  type ExposedAccount,
 } from "../clients/refusedLogins";
 import { isStatementRejected, killMysqlConnection, type MysqlSession } from "../connections/session";
 import { createSerialQueue } from "../../runtime/serialQueue";
 import { isSessionOfUser, isStreamingUsername } from "../../../api/mysql/binlogAccount";
 import { mayMatchClient } from "../../../api/mysql/accountHosts";
 import { readCopiedAccountsState } from "./copiedAccounts";
+import { isExposedSession, readExposedAccounts } from "./proxiedLogins";
 import { readWithdrawals } from "./table";
 
 /** Access must end within five seconds, and a replica cluster's replica is two polls away from the change. */
@@ -27,6 +37,8 @@ export const WITHDRAWAL_POLL_INTERVAL_MS = 2_000;
 /** A member that has not heard from the primary for this long may have missed a withdrawal. */
 const STALE_AFTER_MS = 2.5 * WITHDRAWAL_POLL_INTERVAL_MS;
 const QUERY_TIMEOUT_MS = 5_000;
+/** A proxy polls every few seconds. After this long, its address may belong to another pod. */
+const PROXY_EXPIRY_MS = 120_000;
 
 /** What a restarted agent needs to know. */
 const GUARD_STATE = objectSchema({
@@ -34,6 +46,7 @@ const GUARD_STATE = objectSchema({
   handledSerial: countSchema,
   /** The primary's withdrawals that this member has not applied yet. */
   unapplied: listSchema(WITHDRAWAL_SCHEMA),
+  proxies: maybe(listSchema(stringSchema)),
 });
 interface GuardState {
   readonly handledSerial: number;
@@ -61,6 +74,10 @@ export class WithdrawalGuard {
   hasCopiedAccounts: boolean | undefined;
   /** Set in a copy of a cluster. It is pending until this member has the result of `settleCopiedCluster`. */
   copy: { readonly id: string; readonly isPending: boolean } | undefined;
+  /** The accounts that are refused through a proxy. */
+  exposed: readonly ExposedAccount[] = [];
+  /** When each proxy's address last requested the route, in monotonic milliseconds. */
+  private readonly proxies = new Map<string, number>();
   private state: GuardState | undefined;
   private readonly serialise = createSerialQueue();
   /** The executed GTID set at the last successful check, so that an idle server is not queried. */
@@ -85,12 +102,48 @@ export class WithdrawalGuard {
         if (!isStatementRejected(error)) throw error;
         return [];
       });
+      await this.load();
       await this.save({ handledSerial: getLatestSerial(earlier, 0), unapplied: [] });
       this.lateLogins = new Map();
       this.fetchedAt = -Infinity;
       this.hasCopiedAccounts = this.copy = undefined;
       await this.refuseCopiedAccounts();
     });
+  }
+
+  /** Resolves once a new proxy cannot pass on the logins of exposed accounts. Never rejects, because polls repeat it. */
+  async recordProxy(address: string): Promise<void> {
+    const isNew = !this.proxies.has(address);
+    this.proxies.set(address, performance.now());
+    if (!isNew) return;
+    await this.serialise(async () => {
+      await this.save(await this.load());
+      this.checkedGtids = undefined;
+      if (this.hasCopiedAccounts !== undefined) await this.refuseExposedAccounts();
+    }).catch(() => undefined);
+  }
+
+  private async findExposedAccounts(): Promise<readonly ExposedAccount[]> {
+    await this.load();
+    for (const [address, seenAt] of this.proxies)
+      if (performance.now() - seenAt > PROXY_EXPIRY_MS) this.proxies.delete(address);
+    // A damaged table must neither prevent a start nor delay a withdrawal.
+    return readExposedAccounts(this.dependencies.session(), [...this.proxies.keys()]).catch(
+      (error: unknown) => {
+        if (!isStatementRejected(error)) throw error;
+        this.dependencies.log("failed to compare the accounts' hosts with the proxies", {
+          error: getErrorMessage(error),
+        });
+        return this.exposed;
+      },
+    );
+  }
+
+  private async refuseExposedAccounts(): Promise<void> {
+    const exposed = await this.findExposedAccounts();
+    if (exposed.length + this.exposed.length > 0)
+      await this.refuseLogins((await this.load()).unapplied, { exposed });
+    this.exposed = exposed;
   }
 
   /** Admits clients without waiting for the next poll, if the accounts have become current. @throws the server's error */
@@ -107,7 +160,8 @@ export class WithdrawalGuard {
     const { awaitsSource = before ?? false, isCopyPending = id !== undefined } =
       (await readCopiedAccountsState(session(), id)) ?? {};
     const isCopied = awaitsSource || isCopyPending;
-    await this.refuseLogins((await this.load()).unapplied, isCopied);
+    this.exposed = await this.findExposedAccounts();
+    await this.refuseLogins((await this.load()).unapplied, { refusesAll: isCopied });
     this.hasCopiedAccounts = isCopied;
     this.copy = id === undefined ? undefined : { id, isPending: isCopyPending };
     if (isCopied && !before) log("refusing all logins until the copied accounts are locked or current", {});
@@ -129,7 +183,8 @@ export class WithdrawalGuard {
       const { handledSerial, unapplied } = await this.serialise(() => this.load());
       const fetched = await this.fetchFromPrimary?.(handledSerial).catch(() => NO_PRIMARY);
       const fetchedWithdrawals = fetched?.withdrawals ?? [];
-      const hasWork = fetchedWithdrawals.length + unapplied.length + this.lateLogins.size > 0;
+      const hasWork =
+        fetchedWithdrawals.length + unapplied.length + this.lateLogins.size + this.exposed.length > 0;
       // With nothing to refuse, a failure to read the local table must not keep readers out.
       if (fetched?.isPrimary !== false && !hasWork) this.fetchedAt = performance.now();
       if (hasWork || executedGtids !== this.checkedGtids) await this.enforce(fetched);
@@ -150,6 +205,7 @@ export class WithdrawalGuard {
   enforce(fetched?: WithdrawalsResponse): Promise<void> {
     return this.serialise(async () => {
       await this.refuseCopiedAccounts();
+      await this.refuseExposedAccounts();
       const before = await this.load();
       const applied = await readWithdrawals(this.dependencies.session(), before.handledSerial);
       const next = advanceGuardState(before, { applied, fetched });
@@ -164,10 +220,10 @@ export class WithdrawalGuard {
 
   private async refuseLogins(
     accounts: readonly Withdrawal[],
-    refusesAll = this.hasCopiedAccounts,
+    { refusesAll = this.hasCopiedAccounts, exposed = this.exposed } = {},
   ): Promise<void> {
     const session = this.dependencies.session();
-    const refusal = refusesAll ? COPIED_ACCOUNTS_REFUSAL : buildLoginRefusal(accounts);
+    const refusal = refusesAll ? COPIED_ACCOUNTS_REFUSAL : buildLoginRefusal(accounts, exposed);
     const { present } = await session.row("SELECT @@global.init_connect present", QUERY_TIMEOUT_MS);
     if (findLoginRefusal(String(present)) === refusal) return;
     await this.dependencies.changeInitConnect(async () => {
@@ -176,17 +232,18 @@ export class WithdrawalGuard {
   }
 
   private async endSessions(withdrawals: readonly Withdrawal[]): Promise<void> {
-    if (withdrawals.length + this.lateLogins.size === 0) return;
+    if (withdrawals.length + this.lateLogins.size + this.exposed.length === 0) return;
     const query = (sql: string) => this.dependencies.session().query(sql, QUERY_TIMEOUT_MS);
     const sessions = (await query("SHOW PROCESSLIST")).map(parseProcesslistRow);
-    const { ended, lateLogins } = selectWithdrawnSessions(sessions, withdrawals, this.lateLogins);
+    const { ended: withdrawn, lateLogins } = selectWithdrawnSessions(sessions, withdrawals, this.lateLogins);
+    const ended = new Set([...withdrawn, ...sessions.filter((one) => isExposedSession(one, this.exposed))]);
     for (const { id } of ended) await killMysqlConnection(query, id);
     this.lateLogins = lateLogins;
-    if (ended.length === 0) return;
-    const users = [...new Set(ended.map(({ user }) => user))];
+    if (ended.size === 0) return;
+    const users = [...new Set([...ended].map(({ user }) => user))];
     this.dependencies.log("ended the sessions of accounts that have lost access", {
       users,
-      count: ended.length,
+      count: ended.size,
     });
   }
 
@@ -194,14 +251,17 @@ export class WithdrawalGuard {
     if (this.state) return this.state;
     const text = await readFile(this.dependencies.stateFile(), "utf8").catch(() => "");
     const stored = parseWireMessageJson(GUARD_STATE, text);
-    return (this.state = typeof stored === "string" ? { handledSerial: 0, unapplied: [] } : stored);
+    if (typeof stored === "string") return (this.state = { handledSerial: 0, unapplied: [] });
+    const { proxies = [], ...state } = stored;
+    for (const address of proxies) this.proxies.set(address, performance.now());
+    return (this.state = state);
   }
 
   /** If the file cannot be written, a restarted agent only ends some sessions again. */
   private async save(state: GuardState): Promise<void> {
     this.state = state;
     const file = this.dependencies.stateFile();
-    await writeFile(`${file}.new`, JSON.stringify(state))
+    await writeFile(`${file}.new`, JSON.stringify({ ...state, proxies: [...this.proxies.keys()] }))
       .then(() => rename(`${file}.new`, file))
       .catch((error: unknown) =>
         this.dependencies.log("failed to save the withdrawn accounts", { error: getErrorMessage(error) }),

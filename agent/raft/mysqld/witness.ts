@@ -45,6 +45,8 @@ export function createWitnessMysqldStub({ supervisorSocket, log }: WitnessMysqld
     getAccountsReport: () => ({ isComplete: false, users: [], databases: [] }),
     listWithdrawals: () => Promise.reject(new Error("a witness has no accounts")),
     followWithdrawals: () => undefined,
+    recordProxy: () => Promise.resolve(),
+    listRefusedProxies: () => [],
     staleReaders: {
       refuse: () => Promise.resolve(),
       admit: () => Promise.resolve(),

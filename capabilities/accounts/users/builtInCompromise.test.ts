@@ -102,6 +102,17 @@ test("a user-managed app Secret cannot log in after a compromise until it has a 
   ]);
 });
 
+test("the cluster stays Ready and names the accounts that a member refuses through the proxy", async () => {
+  await harness.createReadyCluster({});
+  harness.agents.updateAllMembers({ accountsRefusedBehindProxy: ["legacy@10.%"] });
+  await harness.reconcile();
+  expect(harness.condition("AccountsSettled")).toMatchObject({
+    reason: "HostBehindProxy",
+    message: expect.stringContaining("clients: legacy@10.%. Connect them to Service shop-primary"),
+  });
+  expect(harness.condition("Ready").status).toBe("True");
+});
+
 test("the cluster stays Ready and lists the objects of deleted definers until they are gone", async () => {
   await harness.createReadyCluster({});
   await edit("shop-system", { data: { "withdrawn-accounts": btoa("retail/api api\n") } });

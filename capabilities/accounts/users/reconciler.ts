@@ -11,7 +11,7 @@ import type { MySQLCluster } from "../../../api/kinds/mysqlcluster";
 import { isExternalSourceName, replicatesFromRemoteCluster } from "../../../api/kinds/externalSource";
 import { deriveLoginKey } from "../../../api/mysql/linkAccount";
 import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
-import { getServiceMysqlPort } from "../../../api/plan/services";
+import { getServiceMysqlPort, hasProxy } from "../../../api/plan/services";
 import { ACCOUNT_PERMISSIONS } from "./resources";
 import type { ClusterAccountContext } from "./clusterContext";
 import { buildPasswordPolicy } from "./policy";
@@ -110,7 +110,8 @@ function fingerprintContext(access: ClusterAccountContext | undefined): string {
   const agents = [leader?.address.ip, leader?.leadership, members];
   const site = [access?.source, access?.peerCluster, access?.loginKey, access?.secrets];
   const settings = [policy, logins, pendingDrops, access?.pendingLocks, proxySecretVersions, behindRouter];
-  return JSON.stringify([...agents, ...site, caBundle, host, port, splitAddress, takenServices, ...settings]);
+  const addresses = [host, port, splitAddress, takenServices, access?.hasProxy];
+  return JSON.stringify([...agents, ...site, caBundle, ...addresses, ...settings]);
 }
 
 export const createAccountAccessReconciler = (registry: ClusterAccountRegistry): Reconciler => ({
@@ -129,6 +130,7 @@ export const createAccountAccessReconciler = (registry: ClusterAccountRegistry):
     registry.update(key, {
       ...access,
       secrets,
+      hasProxy: hasProxy(context.cluster.spec),
       ...(pendingLocks.length > 0 && { pendingLocks }),
       ...(pendingDrops.length > 0 && { pendingDrops }),
       ...(policy && { policy }),
@@ -140,7 +142,7 @@ export const createAccountAccessReconciler = (registry: ClusterAccountRegistry):
     const keptDefiners = pendingDrops.length > 0 ? registry.keptDefiners.get(key) : [];
     return { accounts: { ...builtIn, keptDefiners } };
   },
-  conditions({ cluster, observed: { accounts } }) {
+  conditions({ cluster, members, observed: { accounts } }) {
     const { problems = [], outdatedSecrets = [], keptDefiners } = accounts ?? {};
     if (problems.length > 0)
       return [falseCondition("AccountsSettled", "PasswordCompromised", problems.join(" "))];
@@ -151,6 +153,11 @@ export const createAccountAccessReconciler = (registry: ClusterAccountRegistry):
           "SecretOutdated",
           outdatedSecrets.map(describeOutdatedSecret).join(" "),
         ),
+      ];
+    const exposed = [...new Set(members.statuses.flatMap((one) => one.accountsRefusedBehindProxy ?? []))];
+    if (exposed.length > 0)
+      return [
+        falseCondition("AccountsSettled", "HostBehindProxy", describeExposedAccounts(exposed, cluster)),
       ];
     // After a restart of the controller, the objects are unknown until the primary has reported.
     const before = cluster.status?.conditions?.find(({ reason }) => reason === "DefinerKept")?.message;
@@ -203,6 +210,9 @@ async function reconcileBuiltInLogins(
 
 /** No watch reports that MySQL has replaced a compromised password. */
 const COMPROMISE_POLL_MS = 1_000;
+
+const describeExposedAccounts = (accounts: readonly string[], { metadata }: MySQLCluster): string =>
+  `These accounts cannot log in through the proxy, because their hosts match its address and would admit all of its clients: ${summariseFindings(accounts.toSorted(), MAX_REPORTED_ITEMS)}. Connect them to Service ${resourceNames.primaryService(metadata.name)}, or change their hosts to % with RENAME USER and set spec.networkPolicy.clients.`;
 
 const describeRemainingDefiners = (
   objects: readonly string[],

@@ -107,6 +107,7 @@ const ACTION_BY_REASON: Readonly<Record<ClusterReason, string>> = {
   Error: `check the address and credentials of the source server, then run: kubectl porpoise preflight ${CLUSTER}`,
   PasswordCompromised: "store a different password in the Secret",
   SecretOutdated: "store the current password, or a new one, in the Secret",
+  HostBehindProxy: "connect these accounts to the primary Service, or change their hosts to %",
   DefinerKept: "drop the objects, or give them another definer with kubectl porpoise users reassign",
   WrittenAfterCutover: "stop the clients of the former source, and copy their changes (docs/migration.md)",
   StartupFailed: `correct the option, key, table or volume that the error names; for the full error, run: ${SHOW_LOGS}`,
