@@ -35,6 +35,7 @@ import {
   chooseSecretsAccess,
   mayCompareWithSource,
   restrictResource,
+  withDeclaredLock,
   type UserRejection,
 } from "./restrictions";
 import type { UserWithSecrets } from "./proxyAccounts";
@@ -133,9 +134,10 @@ export async function reconcileClusterAccounts(
   const toSync = await runner.runEach(found, async (one) =>
     restrict(isAccepted(one) ? await ensureFinalizer(dependencies, one) : one),
   );
-  const comparable = toSync.filter((one) => {
+  const comparable = toSync.flatMap((one) => {
     const rejection = rejections.get(getAccountResourceKey(one));
-    return !rejection || (cluster !== undefined && mayCompareWithSource(rejection, cluster));
+    if (!rejection) return one;
+    return cluster && mayCompareWithSource(rejection, cluster) ? withDeclaredLock(one, rejection) : [];
   });
   const replicated = await observeReplicatedAccounts(dependencies, snapshot, comparable);
   const secretsResults = await prepareAll(dependencies, runner, { ...request, toSync }, replicated);

@@ -73,6 +73,12 @@ const isDuplicate = ({ user, namesakes }: UserRejection): boolean =>
 export const mayCompareWithSource = (rejection: UserRejection, cluster: MySQLCluster): boolean =>
   allowsNamespace(cluster, rejection.user.metadata.namespace ?? "") && !isDuplicate(rejection);
 
+/** The lock for rejected hosts ends without a change of the spec, so it must not hide that the source has locked the user. */
+export const withDeclaredLock = (restricted: AccountResource, { user }: UserRejection): AccountResource =>
+  isUserResource(restricted)
+    ? { ...restricted, spec: { ...restricted.spec, locked: user.spec.locked } }
+    : restricted;
+
 /** `replicated` is set if the user is being compared with the source cluster. */
 export function chooseSecretsAccess(
   user: UserResource,

@@ -301,16 +301,19 @@ describe("a MySQLUser that the replica cluster does not accept", () => {
     expect(harness.describeStatus("MySQLUser west/api")).toMatch(/^Refused: spec.hosts/);
   }
 
-  test("keeps working after a promotion, and can still lose its password", async () => {
+  test("is locked after a promotion until the proxy is removed, and can still lose its password", async () => {
     await declareRejected();
     await promote("west", ["west"]);
-    expect(mysql.get("api")).toMatchObject({ owner: "west/api", locked: false, grants });
+    expect(mysql.get("api")).toMatchObject({ owner: "west/api", locked: true, grants });
     expect(isAccepted("first")).toBe(true);
     harness.putSecret("west/own", { password: "second" }, "api");
     await settle(["west"]);
     harness.advanceHours(25);
     await settle(["west"]);
     expect(["first", "second"].map(isAccepted)).toEqual([false, true]);
+    harness.applyCluster("west");
+    await settle(["west"]);
+    expect(mysql.get("api")).toMatchObject({ locked: false, grants });
   });
 
   test("restores neither the access nor the password that the source withdrew", async () => {
