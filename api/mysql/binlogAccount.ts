@@ -3,7 +3,6 @@
  * binlog gateway knows (docs/adr/0151). Pure.
  */
 import { createHash, createHmac } from "node:crypto";
-import type { AccountLimits } from "../wire/users";
 
 export const STREAM_PRIVILEGE = "REPLICATION SLAVE";
 
@@ -33,11 +32,12 @@ export function resolveSessionUser(sessionUser: string, candidates: readonly str
 export const isSessionOfUser = (sessionUser: string, user: string): boolean =>
   resolveSessionUser(sessionUser, [user]) === user;
 
+const RESOURCE_LIMITS = ["connections", "queriesPerHour", "updatesPerHour", "connectionsPerHour"] as const;
+type ResourceLimit = (typeof RESOURCE_LIMITS)[number];
+
 /** MySQL counts these for each account, so a streaming account would give its user a second allowance. */
-export const listResourceLimits = (limits: Partial<AccountLimits> = {}): (keyof AccountLimits)[] =>
-  (["connections", "queriesPerHour", "updatesPerHour", "connectionsPerHour"] as const).filter(
-    (name) => (limits[name] ?? 0) > 0,
-  );
+export const listResourceLimits = (limits: Partial<Record<ResourceLimit, number>> = {}): ResourceLimit[] =>
+  RESOURCE_LIMITS.filter((name) => (limits[name] ?? 0) > 0);
 
 /** It cannot be derived from the link account's password, which replica clusters and clones receive. */
 export const deriveStreamingPassword = (replicationPassword: string): string =>
