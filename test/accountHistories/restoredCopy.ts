@@ -31,11 +31,15 @@ export class RestoredCopy {
     private readonly certificate: ClientCertificate,
   ) {}
 
-  /** The copy has one member, and exists only while `work` runs. */
+  /** The copy has one Raft member, and exists only while `work` runs. */
   static async use(shared: SharedCluster, work: (copy: RestoredCopy) => Promise<void>): Promise<void> {
     const cluster = await startCopy(shared);
     const { spec } = shared.controller.kube.all("MySQLCluster")[0] as { spec?: object };
-    const controller = new LoopbackAccountsController(cluster, spec, validateUserWithoutProxy);
+    const controller = new LoopbackAccountsController(
+      cluster,
+      { ...spec, topology: "raft" },
+      validateUserWithoutProxy,
+    );
     try {
       const primary = await initialiseCluster(cluster, CLUSTER_TIMEOUT_MS);
       const { certificate: cert, key } = await cluster.authority.issue(["client"], []);
