@@ -36,9 +36,6 @@ const RESOURCE_LIMITS = ["connections", "queriesPerHour", "updatesPerHour", "con
 type ResourceLimit = (typeof RESOURCE_LIMITS)[number];
 
 /** MySQL counts these for each account, so a streaming account would give its user a second allowance. */
-const RESOURCE_LIMITS = ["connections", "queriesPerHour", "updatesPerHour", "connectionsPerHour"] as const;
-type ResourceLimit = (typeof RESOURCE_LIMITS)[number];
-
 export const listResourceLimits = (limits: Partial<Record<ResourceLimit, number>> = {}): ResourceLimit[] =>
   RESOURCE_LIMITS.filter((name) => (limits[name] ?? 0) > 0);
 
