@@ -64,8 +64,7 @@ function buildReplicaStatus(
   const until = hasUntil === undefined ? undefined : new Date(hasUntil).toISOString();
   return {
     isCurrent: phase.kind === SITE_PHASE.replica && channel?.isCaughtUp === true,
-    lagMs: archive ? hasUntil && Math.max(0, wallClockMs - hasUntil) : channel?.lagMs,
-    ...(!archive && channel?.isLagUnverified && { isLagUnverified: true }),
+    ...(archive ? { lagMs: hasUntil && Math.max(0, wallClockMs - hasUntil) } : describeChannelLag(channel)),
     backlog: channel?.backlog,
     sourceVersion: input.sourceVersion,
     problem: problem ?? channel?.problem,
@@ -77,6 +76,11 @@ function buildReplicaStatus(
     ...(archive && { archive: { until } }),
   };
 }
+
+const describeChannelLag = (channel: SiteChannelState | undefined): Partial<SiteReplicationStatus> => ({
+  lagMs: channel?.lagMs,
+  ...(channel?.isLagUnverified && { isLagUnverified: true }),
+});
 
 const describeGap = ({
   hasApplierError,

@@ -165,7 +165,7 @@ export class DeclaredAccountsReconciler {
   }
 
   /** @throws errors that affect all resources. */
-  private async compare(declaration: Declaration): Promise<void> {
+  private async prepareComparison(declaration: Declaration): Promise<void> {
     const session = this.server.session("declared");
     if (this.server.withdrawals.copy?.isPending) throw new Error("the copied accounts are not locked yet");
     await this.enforcePasswordLength(declaration.desired.policy?.minLength);
@@ -174,6 +174,12 @@ export class DeclaredAccountsReconciler {
     if (this.mayHavePendingWithdrawals && (await completeWithdrawals(limitLockWaits(session))))
       await this.server.withdrawals.enforce();
     this.mayHavePendingWithdrawals = false;
+  }
+
+  /** @throws errors that affect all resources. */
+  private async compare(declaration: Declaration): Promise<void> {
+    await this.prepareComparison(declaration);
+    const session = this.server.session("declared");
     const comparison: Comparison = { declaration, settled: new Set(), isolated: new Set() };
     const isWanted = (): boolean => this.declaration === declaration;
     for (let pass = 1; ; pass += 1) {

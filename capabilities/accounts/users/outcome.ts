@@ -146,21 +146,7 @@ function withReplication(status: Status, replication: AccountReconcileOutcome["r
   return Object.fromEntries(fields.filter(([, value]) => value !== undefined));
 }
 
-export function buildAccountResourceStatus(
-  object: AccountResource,
-  {
-    phase,
-    reason,
-    message,
-    isStuck,
-    hosts,
-    replication,
-    findings: lists,
-    compromisedAt,
-  }: AccountReconcileOutcome,
-  { now, secretsResult }: { readonly now: Date; readonly secretsResult?: UserSecretsResult },
-): Status {
-  const { status = {}, metadata } = object;
+function buildConditions({ reason, message, isStuck }: AccountReconcileOutcome): ConditionFinding[] {
   const isGood = reason === HEALTHY_REASON;
   const text = message.slice(0, MAX_MESSAGE_LENGTH);
   const idleMessage = isGood
@@ -169,13 +155,19 @@ export function buildAccountResourceStatus(
   const stuck: ConditionFinding = isStuck
     ? { type: "Stalled", status: "True", reason, message: text }
     : { type: "Stalled", status: "False", reason: HEALTHY_REASON, message: idleMessage };
-  const findings: readonly ConditionFinding[] = [
-    { type: "Ready", status: isGood ? "True" : "False", reason, message: text },
-    stuck,
-  ];
+  return [{ type: "Ready", status: isGood ? "True" : "False", reason, message: text }, stuck];
+}
+
+export function buildAccountResourceStatus(
+  object: AccountResource,
+  outcome: AccountReconcileOutcome,
+  { now, secretsResult }: { readonly now: Date; readonly secretsResult?: UserSecretsResult },
+): Status {
+  const { phase, hosts, replication, findings: lists, compromisedAt } = outcome;
+  const { status = {}, metadata } = object;
   const existing = (status.conditions ?? []) as readonly StatusCondition[];
   const observedGeneration = metadata.generation ?? 1;
-  const conditions = findings.reduce(
+  const conditions = buildConditions(outcome).reduce(
     (list, one) => setCondition(list, { ...one, observedGeneration }, formatRfc3339(now)),
     existing,
   );
