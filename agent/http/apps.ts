@@ -115,7 +115,7 @@ export interface AgentHealthEndpoints {
    * name of a proxy that can pause its clients (publish/pauseProxies.ts).
    */
   pollRoute(after?: string, holder?: string, isPreparing?: boolean): Promise<AgentRoute>;
-  /** Only proxies request the route, so this is how a member learns their addresses. */
+  /** Only proxies poll the route with `after`, so this is how a member learns their addresses. */
   recordProxy?(address: string): Promise<void>;
   status(): MemberStatus;
   metrics(): Promise<string>;
@@ -265,7 +265,7 @@ function send(response: Response, answer: object): void {
     .json({ reason: answer.reason, ...("code" in answer && { code: answer.code }) });
 }
 
-/** Port 8080 is plain HTTP, read-only, and has nothing that a NetworkPolicy needs to hide. */
+/** Port 8080 is plain HTTP, changes no data, and has nothing that a NetworkPolicy needs to hide. */
 export function createAgentHealthApp(probes: AgentHealthEndpoints): Express {
   const app = createBaseApp();
   const probe = (path: string, check: () => boolean): void => {
@@ -287,7 +287,7 @@ export function createAgentHealthApp(probes: AgentHealthEndpoints): Express {
       typeof value === "string" ? value : undefined,
     );
     const address = request.socket.remoteAddress?.replace(/^::ffff:/, "");
-    if (address !== undefined) await probes.recordProxy?.(address);
+    if (address !== undefined && after !== undefined) await probes.recordProxy?.(address);
     response.json(await probes.pollRoute(after, holder, request.query["preparing"] === "1"));
   });
   app.get("/metrics", async (_request, response) => {

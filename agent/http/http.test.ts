@@ -6,6 +6,7 @@ import { createTemporaryDirectory } from "../../test/kit/temporaryDirectory";
 import { CLUSTER_INTENT_SCHEMA, type ClusterIntent } from "../../api/wire/intent";
 import { parseWireMessage } from "../../api/wire/schema";
 import type { MemberStatus } from "../../api/wire/memberStatus";
+import type { AgentRoute } from "../../api/wire/route";
 import { EMPTY_MEMBER_HISTORY } from "../topology/history";
 import { createAgentHealthApp, createAgentApiApp, type AgentApi, type AgentHealthEndpoints } from "./apps";
 import { decideIntentUpdate, openIntentStore } from "./intent";
@@ -198,6 +199,19 @@ test("each probe returns 200 or 503 independently", async () => {
   );
   expect(codes).toEqual([200, 503, 503, 200]);
   expect((await sendRequest(createAgentHealthApp(probes), "GET", "/status")).body).toEqual(status);
+});
+
+test("only a long poll of the route marks its caller as a proxy", async () => {
+  const recorded: string[] = [];
+  const probes: Pick<AgentHealthEndpoints, "pollRoute" | "recordProxy"> = {
+    pollRoute: async () => ({}) as AgentRoute,
+    recordProxy: async (address) => void recorded.push(address),
+  };
+  const app = createAgentHealthApp(probes as AgentHealthEndpoints);
+  expect((await sendRequest(app, "GET", "/route")).status).toBe(200);
+  expect(recorded).toEqual([]);
+  await sendRequest(app, "GET", "/route?after=");
+  expect(recorded).toEqual(["127.0.0.1"]);
 });
 
 test("rejects an older intent, ignores an equal one and never resets initialised", () => {

@@ -123,10 +123,17 @@ export class WithdrawalGuard {
     }).catch(() => undefined);
   }
 
+  /** Also updates the file, because a restarted agent would refuse the pod that has such an address by then. */
+  private async forgetSilentProxies(): Promise<GuardState> {
+    const state = await this.load();
+    const silent = [...this.proxies].filter(([, seenAt]) => performance.now() - seenAt > PROXY_EXPIRY_MS);
+    for (const [address] of silent) this.proxies.delete(address);
+    if (silent.length > 0) await this.save(state);
+    return state;
+  }
+
   private async findExposedAccounts(): Promise<readonly ExposedAccount[]> {
-    await this.load();
-    for (const [address, seenAt] of this.proxies)
-      if (performance.now() - seenAt > PROXY_EXPIRY_MS) this.proxies.delete(address);
+    await this.forgetSilentProxies();
     // A damaged table must neither prevent a start nor delay a withdrawal.
     return readExposedAccounts(this.dependencies.session(), [...this.proxies.keys()]).catch(
       (error: unknown) => {
@@ -180,7 +187,7 @@ export class WithdrawalGuard {
     if (this.isPolling) return;
     this.isPolling = true;
     try {
-      const { handledSerial, unapplied } = await this.serialise(() => this.load());
+      const { handledSerial, unapplied } = await this.serialise(() => this.forgetSilentProxies());
       const fetched = await this.fetchFromPrimary?.(handledSerial).catch(() => NO_PRIMARY);
       const fetchedWithdrawals = fetched?.withdrawals ?? [];
       const hasWork =

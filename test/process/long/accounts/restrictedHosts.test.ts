@@ -163,6 +163,8 @@ test("a restarted member refuses the account from its first client on", async ()
     expect(await canRead(logIn("legacy", fromProxy))).toBe(false);
     return isOpen;
   });
+  // The primary has no majority without its only replica, so a slow restart leads to an election.
+  primary = await cluster.waitForPrimary({ limitMs: DEADLINE_MS });
 });
 
 test("an account is admitted through the proxy once its host is %", async () => {
