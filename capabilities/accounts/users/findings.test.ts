@@ -39,14 +39,13 @@ test("a user whose grant waits for its table is Ready with one warning, and is p
   expect(harness.find(USER).status).not.toHaveProperty("waitingGrants");
 });
 
-test("a user whose password Secret is missing is Stalled, with the remedy", async () => {
+test("a user whose password Secret is missing is not Stalled, because that Secret may be applied next", async () => {
   harness.applyUser("api", { password: { secretName: "missing" } });
   await harness.reconcile();
-  expect(harness.find(USER).status?.conditions?.[1]).toMatchObject({
-    type: "Stalled",
-    status: "True",
-    reason: "SecretMissing",
-  });
+  expect(harness.find(USER).status?.conditions).toMatchObject([
+    { type: "Ready", status: "False", reason: "SecretMissing" },
+    { type: "Stalled", status: "False", message: expect.stringContaining("The Ready condition says") },
+  ]);
 });
 
 test("a blocked change is Pending and not Stalled, and names the blocker", async () => {

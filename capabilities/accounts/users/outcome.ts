@@ -67,13 +67,11 @@ export const buildApiFailureOutcome = (
   ...(reason !== "Unreachable" && { isStuck: true }),
 });
 
-/** These last until the user changes a Secret or deletes a Service. */
-const STUCK_REASONS: readonly ConditionReason[] = [
-  "SecretMissing",
-  "SecretOutdated",
-  "PasswordCompromised",
-  "NameTaken",
-];
+/**
+ * These last until the user changes a Secret or deletes a Service. A missing Secret may be applied next, and Flux and
+ * Helm fail as soon as a resource is Stalled.
+ */
+const STUCK_REASONS: readonly ConditionReason[] = ["SecretOutdated", "PasswordCompromised", "NameTaken"];
 
 export const buildSecretProblemOutcome = (
   object: AccountResource,
