@@ -37,7 +37,7 @@ import { readApplicationAddresses, type ApplicationAddresses } from "../../core/
 import { getClientCaBundle } from "../../core/cluster/secrets/clientCaBundle";
 import { getLeadershipKey } from "../../core/cluster/members/leadership";
 import type { Reconciler } from "../../core/reconciler/reconciler";
-import type { ReconcileContext } from "../../core/reconciler/context";
+import { findSystemSecret, type ReconcileContext } from "../../core/reconciler/context";
 import { isReplicaPhase } from "../../core/lookups/siteClients";
 
 /** True if the cluster needs an account reconcile even without MySQLUsers or MySQLDatabases. */
@@ -222,15 +222,12 @@ const describeRemainingDefiners = (
     ? undefined
     : `The accounts of deleted MySQLUsers cannot log in, but are kept as the definers of ${summariseFindings(objects, MAX_REPORTED_ITEMS)}. Drop these objects, or run for each such account: kubectl porpoise users reassign NAME --to=ACCOUNT --on=${name} -n ${namespace}.`;
 
-function describeSiteRole({
-  observed: { sourceCluster, systemSecret },
-  members,
-  secrets,
-  name,
-}: ReconcileContext): Pick<ClusterAccountContext, "source" | "peerCluster" | "loginKey"> {
-  const loginKey = deriveLoginKey(
-    decodeSecretValue(systemSecret ?? secrets.get(resourceNames.systemSecret(name)), "repl-password"),
-  );
+function describeSiteRole(
+  context: ReconcileContext,
+): Pick<ClusterAccountContext, "source" | "peerCluster" | "loginKey"> {
+  const { members } = context;
+  const { sourceCluster } = context.observed;
+  const loginKey = deriveLoginKey(decodeSecretValue(findSystemSecret(context), "repl-password"));
   if (!sourceCluster || isExternalSourceName(sourceCluster.name)) return { loginKey };
   const { phase } = members.leader?.site ?? {};
   const isReplica = isReplicaPhase(phase) || sourceCluster.intent.begins === true;

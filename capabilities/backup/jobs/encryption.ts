@@ -5,13 +5,12 @@
 import type { MySQLClusterSpec } from "../../../api/kinds/mysqlcluster";
 import type { BackupJobConfig, KeyringConfig, KeyringKeySource } from "../../../api/wire/backups";
 import { POD_PATHS, type KeyReference } from "../../../api/wire/paths";
-import { resourceNames } from "../../../api/kinds/names";
 import { canonicaliseQuantity, parseQuantity } from "../../../api/kinds/quantity";
 import { maskKeyFingerprint } from "../../../lib/keyring/sealed";
 import { buildKeyringSecretVolumes, toKeyReference } from "../../core/cluster/pods/keyring";
 import { mountWritable, type PodVolumes } from "../../core/cluster/pods/volumes";
 import { decodeSecretValue } from "../../core/cluster/secrets/secrets";
-import type { ReconcileContext } from "../../core/reconciler/context";
+import { findSystemSecret, type ReconcileContext } from "../../core/reconciler/context";
 
 interface JobParts {
   /** Merged into the Job's configuration. */
@@ -58,13 +57,9 @@ export function buildJobKeyringSettings(
 }
 
 /** Tells a backup Job which keys the members use, so that it encrypts the backup with no other text. */
-export function describeMemberKeys({
-  members,
-  secrets,
-  name,
-}: ReconcileContext): Pick<BackupJobConfig, "memberKeys"> {
-  const password = decodeSecretValue(secrets.get(resourceNames.systemSecret(name)), "repl-password");
-  const fingerprints = new Set(members.statuses.flatMap(({ keyring }) => keyring?.closedBy ?? []));
+export function describeMemberKeys(context: ReconcileContext): Pick<BackupJobConfig, "memberKeys"> {
+  const password = decodeSecretValue(findSystemSecret(context), "repl-password");
+  const fingerprints = new Set(context.members.statuses.flatMap(({ keyring }) => keyring?.closedBy ?? []));
   if (password === "" || fingerprints.size === 0) return {};
   return { memberKeys: [...fingerprints].map((one) => maskKeyFingerprint(one, password)) };
 }

@@ -1,4 +1,5 @@
 /** The inputs that a reconciler receives for one reconcile of one cluster. */
+import { resourceNames } from "../../../api/kinds/names";
 import type { AgentBundle, AgentClient } from "../../../lib/agentClient/client";
 import type { DefaultedCluster } from "../cluster/cluster";
 import type { ClusterMembers } from "../cluster/members/members";
@@ -51,6 +52,10 @@ export interface ReconcileContext {
   /** Derived from `observed.instances`, and empty until those have been observed. */
   readonly members: ClusterMembers;
 }
+
+/** `secrets` lacks a user-managed Secret, and `observed` lacks any if its reconciler has failed. */
+export const findSystemSecret = ({ observed, secrets, name }: ReconcileContext): Secret | undefined =>
+  observed.systemSecret ?? secrets.get(resourceNames.systemSecret(name));
 
 /** The owner, name, namespace and DNS domain that a builder needs for a cluster's objects. */
 export interface ClusterLocation {

@@ -129,7 +129,11 @@ export const RECONCILER_DEPENDENCIES = defineGraph({
     reads: ["credentials", "instances", "inPlaceRestore", "operation"],
     writes: ["inPlaceRestore", "restoreAwaitsVolumeDeletion"],
   },
-  backups: { after: ["restores"], reads: ["instances", "inPlaceRestore"], writes: ["backups"] },
+  backups: {
+    after: ["restores"],
+    reads: ["instances", "inPlaceRestore", "systemSecret"],
+    writes: ["backups"],
+  },
   archive: { after: ["backups"], reads: ["instances"], writes: ["archive"] },
   monitoring: { writes: ["monitoring"] },
   proxy: { after: ["restores"], reads: ["inPlaceRestore", "instances"], writes: ["proxies"] },

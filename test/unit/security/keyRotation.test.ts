@@ -6,8 +6,9 @@ import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { ANNOTATION } from "../../../api/kinds/labels";
 import type { BackupJobConfig } from "../../../api/wire/backups";
 import type { KeyringStatus } from "../../../api/wire/memberStatus";
+import { buildSystemSecretValues } from "../../../capabilities/accounts/credentials/secrets";
 import { decodeSecretValue, readSecret } from "../../../capabilities/core/cluster/secrets/secrets";
-import { computeKeyFingerprint } from "../../../lib/keyring/sealed";
+import { computeKeyFingerprint, maskKeyFingerprint } from "../../../lib/keyring/sealed";
 import { readKeyForBackup } from "../../../workloads/dataDirectory/encryptionKeyCheck";
 import { BackupTestHarness, SAMPLE_BACKUP_STORES } from "../../kit/controller/backupHarness";
 import { SAMPLE_VOTER_NAMES } from "../../kit/controller/clusterHarness";
@@ -109,4 +110,19 @@ test("a backup Job accepts only the members' key or its successor, and its manif
   expect(await readInJob(NEW, OLD)).toBe(NEW);
   await expect(readInJob(NEW)).rejects.toThrow("does not hold the key in use");
   await expect(readInJob("Error: permission denied", OLD)).rejects.toThrow("instead of a key");
+});
+
+test("a backup Job also gets the members' key if the system Secret is user-managed", async () => {
+  const values = buildSystemSecretValues("for-the-agents", "for-replication");
+  const data = Object.fromEntries(Object.entries(values).map(([key, value]) => [key, btoa(value)]));
+  const metadata = { name: "shop-system", namespace: "retail" };
+  harness.kube.put({ apiVersion: "v1", kind: "Secret", metadata, data } as never);
+  await harness.createReadyCluster({ ...IN_FILE, backup: SAMPLE_BACKUP_STORES });
+  await report(before, before, before);
+  harness.createBackup("nightly");
+  await harness.reconcileTimes(2);
+  const config = harness.jobs()[0]?.spec?.template.metadata?.annotations?.[ANNOTATION.job] ?? "";
+  expect(JSON.parse(config)).toMatchObject({
+    memberKeys: [maskKeyFingerprint(before.closedBy ?? "", "for-replication")],
+  });
 });
