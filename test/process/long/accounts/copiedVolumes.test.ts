@@ -22,11 +22,15 @@ import { sleep, waitUntil } from "../../../kit/waits";
 const LIMIT_MS = 200_000;
 const APP = `${TEST_MYSQL_ACCOUNTS.app.username}:${TEST_MYSQL_ACCOUNTS.app.password}`;
 
-async function isAdmitted({ host }: LoopbackInstance, login: string): Promise<boolean> {
+function logIn({ host }: LoopbackInstance, login: string) {
   const [user, password] = login.split(":");
+  const ssl = { rejectUnauthorized: false };
+  return openConnection({ host, port: LOOPBACK_PORTS.mysql, user, password, ssl });
+}
+
+async function isAdmitted(member: LoopbackInstance, login: string): Promise<boolean> {
   try {
-    const ssl = { rejectUnauthorized: false };
-    const connection = await openConnection({ host, port: LOOPBACK_PORTS.mysql, user, password, ssl });
+    const connection = await logIn(member, login);
     await connection.query("SELECT 1").finally(() => connection.destroy());
     return true;
   } catch {
@@ -105,6 +109,27 @@ test("a copy locks its accounts once, on members with volumes of different ages"
   const cluster = await startRelaxedCluster({ subnet: 190 });
   onTestFinished(() => cluster.close());
   await checkCopy(cluster, await initialiseCluster(cluster, LIMIT_MS));
+});
+
+test("a copy that is recognised while it runs ends the sessions of the copied accounts", async () => {
+  const cluster = await startRelaxedCluster({ subnet: 190 });
+  onTestFinished(() => cluster.close());
+  const primary = await initialiseCluster(cluster, LIMIT_MS);
+  await primary.waitForApplicationLogin();
+  await runAsAgent(primary, "CREATE USER gone IDENTIFIED BY 'Gone-1'");
+  await waitForLogin(cluster, "gone:Gone-1");
+  const sessions = await Promise.all(cluster.instances.map((member) => logIn(member, "gone:Gone-1")));
+  for (const session of sessions) session.on("error", () => undefined);
+  onTestFinished(() => sessions.forEach((session) => session.destroy()));
+
+  appendFileSync(join(cluster.directory, "config", "my.cnf"), formatCopyLine("first-copy"));
+  await expect.poll(() => listLocked(primary), { timeout: 30_000 }).toEqual(["gone"]);
+  const countOpen = async (): Promise<number> =>
+    (await Promise.allSettled(sessions.map((session) => session.query("SELECT 1")))).filter(
+      ({ status }) => status === "fulfilled",
+    ).length;
+  await expect.poll(countOpen, { timeout: 15_000 }).toBe(0);
+  await waitForLogin(cluster, APP);
 });
 
 testInNamespace("a copy of a group locks its accounts once", async () => {
