@@ -19,7 +19,10 @@ extern int fnmatch(const char *pattern, const char *text, int flags);
 extern int unlink(const char *path);
 extern int *__errno_location(void);
 
-/* mysqld's `read_only`. It is on during an upgrade, a clone, replication and the encryption of existing tables. */
+/*
+ * mysqld's `read_only`. It is on during an upgrade, replication and the encryption of existing tables. Group Replication
+ * turns it off for a clone, which the pattern below spares because a clone's paths do not start with "./".
+ */
 extern const volatile char opt_readonly __attribute__((weak));
 
 static int matches(const char *pattern, const char *path) { return fnmatch(pattern, path, 0) == 0; }

@@ -16,7 +16,7 @@ import { InPlaceRestoreDriver } from "../../../kit/backup/inPlaceRestoreDriver";
 import { expectJobSuccess, takeTestBackup } from "../../../kit/backup/jobAssertions";
 import { findFilesContainingText, PlainTextWatcher } from "../../../kit/backup/plainTextSearch";
 import { ReconnectingWriters } from "../../../kit/clients/reconnectingWriters";
-import { runAsApplication } from "../../../kit/loopback/sessions";
+import { runAsAgent, runAsApplication } from "../../../kit/loopback/sessions";
 
 const SIZE_LIMIT = "group_replication_transaction_size_limit";
 const MARKER = "text-that-must-be-encrypted";
@@ -126,6 +126,8 @@ testInNamespace("an encrypted group survives a lost primary, a clone and a total
   };
   await runAsApplication(primary, CREATE_NOTES);
   await expectEncrypted(1);
+  // Group Replication turns read_only off for a clone, which must still be able to create this table's file.
+  await runAsAgent(primary, "CREATE TABLE app.own (id INT PRIMARY KEY)", "RENAME TABLE app.own TO mysql.own");
 
   // Without the binary logs, the emptied member can only be cloned.
   for (const one of cluster.instances) {
