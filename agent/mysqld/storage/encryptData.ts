@@ -34,6 +34,10 @@ const WRITE_MARKER = [
   `INSERT IGNORE INTO ${MARKER_TABLE} SELECT schema_name FROM information_schema.schemata_extensions WHERE options LIKE '%READ ONLY=1%'`,
 ];
 
+/** The tables that users have added to the `mysql` database. MySQL's own are in a general tablespace. */
+const ADDED_TABLES_QUERY =
+  "SELECT SUBSTRING_INDEX(name, '#', 1) name FROM information_schema.innodb_tables WHERE space_type <> 'General' AND name LIKE 'mysql/%'";
+
 /** Each query returns a `name` column. The query for tables also returns `db`. */
 const UNENCRYPTED_QUERIES = {
   readOnly: `SELECT name name FROM ${MARKER_TABLE} WHERE CAST(name AS BINARY) IN (SELECT CAST(schema_name AS BINARY) FROM information_schema.schemata)`,
@@ -41,7 +45,7 @@ const UNENCRYPTED_QUERIES = {
   tablespaces:
     "SELECT name name FROM information_schema.innodb_tablespaces WHERE space_type = 'General' AND encryption = 'N' AND name <> 'mysql'",
   tables:
-    "SELECT table_schema db, table_name name FROM information_schema.tables WHERE table_type = 'BASE TABLE' AND engine = 'InnoDB' AND (table_schema <> 'mysql' OR CAST(CONCAT('mysql/', table_name) AS BINARY) IN (SELECT CAST(name AS BINARY) FROM information_schema.innodb_tablespaces)) AND create_options NOT LIKE '%ENCRYPTION=''Y''%'",
+    "SELECT table_schema db, table_name name FROM information_schema.tables WHERE table_type = 'BASE TABLE' AND engine = 'InnoDB' AND create_options NOT LIKE '%ENCRYPTION=''Y''%'",
   /** Tables in the system tablespace, which cannot be encrypted. Their names use the file name encoding. */
   shared:
     "SELECT name name FROM information_schema.innodb_tables WHERE space_type = 'System' AND name LIKE '%/%'",
@@ -133,8 +137,17 @@ async function findUnencryptedObjects(session: MysqlSession): Promise<Unencrypte
       ...(db !== undefined && { db: String(db) }),
     }));
   const [readOnly, databases] = [await read("readOnly"), await read("databases")];
-  const [tablespaces, tables] = [await read("tablespaces"), await read("tables")];
-  return { readOnly, databases, tablespaces, tables, shared: await read("shared") };
+  const added = await session.query(ADDED_TABLES_QUERY);
+  const tables = (await read("tables")).filter(
+    (one) => one.db !== "mysql" || added.some(({ name }) => buildFileNamePattern(one).test(String(name))),
+  );
+  return {
+    readOnly,
+    databases,
+    tablespaces: await read("tablespaces"),
+    tables,
+    shared: await read("shared"),
+  };
 }
 
 /**

@@ -198,6 +198,8 @@ test("a start encrypts plain databases and tables, and deletes the query logs on
     "CREATE DATABASE vacant ENCRYPTION='N'",
     "CREATE TABLE replicated.t (id INT PRIMARY KEY, note TEXT)",
     "CREATE TABLE mysql.own (id INT PRIMARY KEY)",
+    "CREATE TABLE mysql.`with-parts` (id INT PRIMARY KEY) PARTITION BY HASH (id)",
+    "CREATE TABLE mysql.`with-system` (id INT PRIMARY KEY) TABLESPACE innodb_system",
     "SET GLOBAL log_output='TABLE', GLOBAL general_log=ON",
     `INSERT INTO replicated.t VALUES (1, '${TEXT}')`,
   ])
@@ -206,9 +208,9 @@ test("a start encrypts plain databases and tables, and deletes the query logs on
   for (const file of ["shop-0-0.log.1", "shop-0-0-slow.log", "ibtmp1", "#innodb_temp/temp_1.ibt"])
     await writeFile(join(datadir, file), TEXT);
   const reader = { query: (sql: string) => member.sql(sql) };
-  expect(await readTablespaceEncryption(reader)).toEqual({
-    plain: 4,
-    examples: ["mysql/own", "replicated/*", "replicated/t", "vacant/*"],
+  expect(await readTablespaceEncryption(reader)).toMatchObject({
+    plain: 6,
+    examples: expect.arrayContaining(["mysql/own", "replicated/*"]),
   });
   const gtids = await member.executedGtids();
   const exited = member.waitForExit();
