@@ -1,5 +1,7 @@
 /** Starts and stops the sandbox, and checks whether it is running. */
-import { existsSync, mkdirSync } from "node:fs";
+import { existsSync, mkdirSync, rmSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
+import config from "../package.json";
 import { buildPeprModuleIfStale } from "../scripts/images/porpoise";
 import { installMissingAptPackages, requireRootPrivileges } from "../scripts/lib/apt";
 import { startCoreDns, startVolumeProvisioner } from "./addons";
@@ -33,9 +35,24 @@ export async function startSandbox(): Promise<void> {
   await withFileLock(SANDBOX_LIFECYCLE_LOCK_FILE, startUnlessRunning);
 }
 
+/** Links this checkout's `porpoise` and kubectl plugin, and returns the directories to put in front of the PATH. */
+export function prepareSandboxPath(): string {
+  const { state, bin } = getSandboxPaths();
+  const commands = join(state, "commands");
+  mkdirSync(commands, { recursive: true });
+  for (const [name, file] of Object.entries(config.bin)) {
+    rmSync(join(commands, name), { force: true });
+    symlinkSync(join(CHECKOUT_ROOT, file), join(commands, name));
+  }
+  return `${bin}:${commands}`;
+}
+
+const describeUsage = (): string =>
+  `To use it, run make sandbox-shell, or: export KUBECONFIG=${getSandboxPaths().kubeconfig} PATH=${prepareSandboxPath()}:$PATH`;
+
 async function startUnlessRunning(): Promise<void> {
   if (await isSandboxRunning()) {
-    logProgress(`the sandbox is already running; export KUBECONFIG=${getSandboxPaths().kubeconfig}`);
+    logProgress(`the sandbox is already running. ${describeUsage()}`);
     return;
   }
   const dead = checkSandboxOwnership();
@@ -57,9 +74,7 @@ async function startUnlessRunning(): Promise<void> {
   claimSandboxOwnership(process.pid);
   await startComponents();
   await runLoggedStep("module built", () => module);
-  logProgress(
-    `the sandbox is running. To use it, run make sandbox-shell, or: export KUBECONFIG=${getSandboxPaths().kubeconfig} PATH=${getSandboxPaths().bin}:$PATH`,
-  );
+  logProgress(`the sandbox is running. ${describeUsage()}`);
 }
 
 /** Builds all binaries and images that are not cached. */

@@ -1,8 +1,6 @@
 /** The command line of the sandbox. */
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, rmSync, symlinkSync } from "node:fs";
-import { join } from "node:path";
-import config from "../package.json";
+import { existsSync } from "node:fs";
 import { CPU_ARCHITECTURES, isCpuArchitecture, type CpuArchitecture } from "../scripts/images/architecture";
 import { installMissingAptPackages } from "../scripts/lib/apt";
 import { CHECKOUT_ROOT } from "../scripts/lib/directories";
@@ -21,6 +19,7 @@ import {
   REQUIRED_SANDBOX_DAEMONS,
   tearDownSandbox,
   isSandboxRunning,
+  prepareSandboxPath,
   startSandbox,
 } from "./lifecycle";
 import { readSandboxOwner } from "./lock";
@@ -100,25 +99,14 @@ async function saveImage([file, image = "porpoise", architecture = "amd64"]: str
 
 async function openShell(command: string[]): Promise<void> {
   await requireUp();
-  const { kubeconfig, bin } = getSandboxPaths();
+  const { kubeconfig } = getSandboxPaths();
   const [program = process.env.SHELL ?? "/bin/sh", ...args] = command;
   const env = {
     ...process.env,
     KUBECONFIG: kubeconfig,
-    PATH: `${bin}:${linkCommands()}:${process.env.PATH ?? ""}`,
+    PATH: `${prepareSandboxPath()}:${process.env.PATH ?? ""}`,
   };
   process.exitCode = spawnSync(program, args, { stdio: "inherit", env }).status ?? 1;
-}
-
-/** Links this checkout's `porpoise` and kubectl plugin into a directory for the PATH, and returns it. */
-function linkCommands(): string {
-  const directory = join(getSandboxPaths().state, "commands");
-  mkdirSync(directory, { recursive: true });
-  for (const [name, file] of Object.entries(config.bin)) {
-    rmSync(join(directory, name), { force: true });
-    symlinkSync(join(CHECKOUT_ROOT, file), join(directory, name));
-  }
-  return directory;
 }
 
 async function requireUp(): Promise<void> {
