@@ -102,15 +102,17 @@ test("a user-managed app Secret cannot log in after a compromise until it has a 
   ]);
 });
 
-test("the cluster stays Ready and names the accounts that a member refuses through the proxy", async () => {
+test("the cluster names the accounts that a member refuses through the proxy, until it is removed", async () => {
   await harness.createReadyCluster({});
   harness.agents.updateAllMembers({ accountsRefusedBehindProxy: ["legacy@10.%"] });
-  await harness.reconcile();
+  await harness.reconcileSpec({ ...harness.cluster().spec, proxy: { type: "haproxy" } });
   expect(harness.condition("AccountsSettled")).toMatchObject({
     reason: "HostBehindProxy",
     message: expect.stringContaining("clients: legacy@10.%. Connect them to Service shop-primary"),
   });
-  expect(harness.condition("Ready").status).toBe("True");
+  expect(harness.condition("Ready").reason).not.toBe("HostBehindProxy");
+  await harness.reconcileSpec({ ...harness.cluster().spec, proxy: { type: "none" } });
+  expect(harness.condition("AccountsSettled").status).toBeUndefined();
 });
 
 test("the cluster stays Ready and lists the objects of deleted definers until they are gone", async () => {

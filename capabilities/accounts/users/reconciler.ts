@@ -155,7 +155,8 @@ export const createAccountAccessReconciler = (registry: ClusterAccountRegistry):
         ),
       ];
     const exposed = [...new Set(members.statuses.flatMap((one) => one.accountsRefusedBehindProxy ?? []))];
-    if (exposed.length > 0)
+    // Members remember the address of a removed proxy for two minutes.
+    if (exposed.length > 0 && hasProxy(cluster.spec))
       return [
         falseCondition("AccountsSettled", "HostBehindProxy", describeExposedAccounts(exposed, cluster)),
       ];
