@@ -9,7 +9,7 @@ import { applyClusterDefaults, type MySQLCluster } from "../kinds/mysqlcluster";
 import { parseInstanceOrdinal } from "../kinds/names";
 import { formatFieldPath, rejectField, type FieldPath, type ValidationProblem } from "../kinds/problem";
 import { toCanonicalJson } from "../kinds/sortedJson";
-import { getMysqlSeriesName } from "../mysql/versions";
+import { compareSeries, getMysqlSeriesName } from "../mysql/versions";
 import {
   DEFAULT_APPLICATION,
   getDataOrigin,
@@ -84,7 +84,10 @@ function rejectOtherSeries({ metadata, spec }: Manifest, claims: readonly DataCl
     recorded.includes(series) || metadata.annotations?.[ANNOTATION.upgradeChecked] === series;
   if (found === undefined || isAccepted) return [];
   const problem = `the retained volumes of an earlier cluster named ${metadata.name} hold data of MySQL ${found}`;
-  const remedy = `Create the cluster with version "${found}", and upgrade it afterwards. To skip the upgrade check instead, set the annotation ${ANNOTATION.upgradeChecked}: "${series}".`;
+  const remedy =
+    compareSeries(series, found) < 0
+      ? `Create the cluster with version "${found}". MySQL ${series} cannot open data of a later series.`
+      : `Create the cluster with version "${found}", and upgrade it afterwards. To skip the upgrade check instead, set the annotation ${ANNOTATION.upgradeChecked}: "${series}".`;
   return [rejectField(["spec", "version"], problem, { got: series, remedy })];
 }
 

@@ -231,5 +231,6 @@ describe("a cluster that is re-created on its volumes", () => {
     await editVersion();
     expect(await findConflict("8.4")).toBeUndefined();
     expect(await findConflict("8.0")).toContain("hold data of MySQL 8.4");
+    expect(await findConflict("8.0")).not.toContain(ANNOTATION.upgradeChecked);
   });
 });
