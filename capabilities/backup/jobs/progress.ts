@@ -45,9 +45,10 @@ export function describeJobProgress(jobState: UnfinishedJobState, activity: stri
   if (jobState.kind === "waiting") return `${activity}: waiting for ${jobState.cause}.`;
   if (!jobState.progress) return `${activity}.`;
   const { step = "", done = "", total, percent, left } = formatJobProgress(jobState.progress);
-  const size = total === undefined ? done : `${done} of ${total}, ${percent ?? ""}`;
+  const soFar = jobState.progress.bytes === 0 ? "" : `, ${done} so far`;
+  const size = total === undefined ? soFar : `, ${done} of ${total}, ${percent ?? ""}`;
   const part = jobState.progress.part === undefined ? "" : ` ${jobState.progress.part}`;
-  return `${activity}: ${step}${part}, ${size}${left === undefined ? "" : `, about ${left} left`}.${describeStoreWait(jobState.progress)}`;
+  return `${activity}: ${step}${part}${size}${left === undefined ? "" : `, about ${left} left`}.${describeStoreWait(jobState.progress)}`;
 }
 
 /** Returns a sentence with a leading space, or nothing if the store is responding. */
