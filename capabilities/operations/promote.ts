@@ -3,13 +3,11 @@
  * switchover between the sites (capabilities/failover/sites). The operation waits for the switchover, and reverts both
  * specs if the source remains the writer.
  */
-import { formatQualifiedName, findSwitchoverDenial } from "../../api/kinds/access";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { replicatesFromRemoteCluster, replicatesFromExternalServer } from "../../api/kinds/externalSource";
 import { wouldDecryptRows } from "../../api/plan/encryption";
 import type { ReconcileContext } from "../core/reconciler/context";
 import { buildClusterRef, parseNamespacedClusterName } from "../core/lookups/siteClients";
-import { resolveClusterReference } from "../core/lookups/sourceCluster";
 import {
   acceptsWrites,
   delegateToProcedure,
@@ -28,7 +26,7 @@ import { addBlockingSession, describePromotedCluster } from "./promoteMessages";
 import type { StepPhase, OperationStatus, OperationStepState } from "./status";
 import { isPromotionCheck, promotionCheckProcedure } from "./promotionCheck";
 import { isForcedPromotion, forcedPromotionProcedure } from "./forcedPromotion";
-import { SITE_PHASE } from "../../api/wire/site";
+import { findReplicationWait, findSourceWait } from "./promotionWaits";
 
 const SWAP_ROLES_STEP = "move spec.replicaOf";
 const OPEN_STEP = "take the writes";
@@ -61,35 +59,14 @@ const buildSteps = (move: StepPhase, open: StepPhase): readonly OperationStepSta
 async function readFacts({ kube }: ReconcileContext, situation: OperationSituation): Promise<Facts> {
   const sourceRef = parseNamespacedClusterName(getSourceClusterName(situation));
   const source = sourceRef && (await kube.get<MySQLCluster>(buildClusterRef(sourceRef)));
-  if (!source) return { blocker: `cluster ${getSourceClusterName(situation)}, which does not exist` };
-  const blocker = findBlocker(situation.cluster, source);
-  if (blocker !== undefined) return { blocker };
+  const blocker = findSourceWait(situation, source);
+  if (!source || blocker !== undefined) return { blocker };
   const { state, message } = source.status?.replicaOf ?? {};
   return {
     ...(wouldDecryptRows(situation.cluster, source) && { isSourceLeftBehind: true }),
     ...(state === "Following" && { hasHandedOver: true }),
     ...(state === "Writing" && message !== undefined && { sourceMessage: message.replace(/\.$/, "") }),
   };
-}
-
-/** The controller's own patches bypass admission, so it checks consent itself in every run. */
-function findBlocker(local: MySQLCluster, source: MySQLCluster): string | undefined {
-  const name = formatQualifiedName(source);
-  const denial = findSwitchoverDenial(local, source);
-  if (denial) return denial.waitsFor;
-  if (refersToThirdCluster(local, source))
-    return `spec.replicaOf to refer to ${name}, the source in status.replicaOf`;
-  return refersToThirdCluster(source, local)
-    ? `${name} to become the writer (its spec.replicaOf refers to a third cluster)`
-    : undefined;
-}
-
-function refersToThirdCluster(cluster: MySQLCluster, expected: MySQLCluster): boolean {
-  const { replicaOf } = cluster.spec;
-  const named = resolveClusterReference(cluster, replicaOf) ?? {};
-  return (
-    replicaOf !== undefined && formatQualifiedName({ metadata: named }) !== formatQualifiedName(expected)
-  );
 }
 
 const isMoved = ({ cluster }: OperationSituation): boolean => cluster.spec.replicaOf === undefined;
@@ -100,18 +77,9 @@ const isCommitted = (situation: OperationSituation & Facts): boolean =>
 const plannedPromotionProcedure: OperationProcedure<Facts, MoveReplicaOf> = {
   readFacts,
   begin(situation) {
-    const { cluster, members } = situation;
-    const { replicaOf } = cluster.spec;
-    const source = cluster.status?.replicaOf?.source;
-    if (replicaOf === undefined || source === undefined)
-      return { waitsFor: "spec.replicaOf to be set (this is not a replica cluster)" };
-    const { state = "", message = state } = cluster.status?.replicaOf ?? {};
-    // The status may be stale. A cluster that still accepts writes has to become a replica first.
-    const isFollower = members.leader?.site?.phase === SITE_PHASE.replica;
-    if (state !== "Following" || !isFollower)
-      return { waitsFor: `this cluster to replicate from ${source}: ${message.replace(/\.$/, "")}` };
-    if (situation.blocker !== undefined) return { waitsFor: situation.blocker };
-    return { steps: buildSteps("Pending", "Pending"), before: { source } };
+    const waitsFor = findReplicationWait(situation) ?? situation.blocker;
+    if (waitsFor !== undefined) return { waitsFor };
+    return { steps: buildSteps("Pending", "Pending"), before: { source: getSourceClusterName(situation) } };
   },
   decideNext(situation) {
     if (situation.blocker !== undefined && !(isMoved(situation) && acceptsWrites(situation)))

@@ -1,11 +1,11 @@
 /** Tests promote with checkOnly through full reconciliations of retail/shop, a replica cluster of east/shop. */
-import { beforeEach, expect, test } from "vitest";
+import { beforeEach, describe, expect, test } from "vitest";
 import { LABEL } from "../../api/kinds/labels";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { hashMysqlPassword } from "../../api/mysql/passwordHash";
 import type { AccountInventory } from "../../api/wire/accountsInspection";
 import { OperationTestHarness } from "../../test/kit/controller/operationHarness";
-import { addRemoteCluster } from "../../test/kit/controller/remoteSites";
+import { addRemoteCluster, EAST_CLUSTER_ID } from "../../test/kit/controller/remoteSites";
 import { decodeSecretValue, readSecret } from "../core/cluster/secrets/secrets";
 
 let harness: OperationTestHarness;
@@ -37,9 +37,10 @@ function addUser(name: string, message?: string, metadata: object = {}): void {
 }
 
 async function check(options: object = {}): Promise<string> {
+  const replicaOf = structuredClone(harness.cluster().spec.replicaOf);
   harness.createOperation("act", { type: "promote", promote: { checkOnly: true, ...options } });
   await harness.reconcileTimes(2);
-  expect(harness.cluster().spec.replicaOf).toMatchObject({ namespace: "east" });
+  expect(harness.cluster().spec.replicaOf).toEqual(replicaOf);
   expect(harness.agents.requests).not.toContain("take shop-0");
   return `${harness.status("act").phase}: ${harness.status("act").result}`;
 }
@@ -70,7 +71,7 @@ test("the check lists all problems together", async () => {
   addUser("edited", undefined, { generation: 2 });
   expect((await check()).split("\n- ")).toEqual([
     "Failed: Found 4 problems:",
-    expect.stringMatching(/is Stalled.*error 1062/),
+    expect.stringMatching(/would wait for this cluster to replicate from east\/shop.*error 1062/),
     expect.stringContaining("Secret shop-app"),
     "MySQLUser retail/api: The password differs.",
     expect.stringContaining("retail/edited has not been compared"),
@@ -130,3 +131,44 @@ test.each([{}, { mode: "forced" }])(
     );
   },
 );
+
+test("the check fails if the source's spec.replicaOf refers to a third cluster", async () => {
+  const source = harness.kube.find<MySQLCluster>("MySQLCluster east/shop")!;
+  harness.kube.put({ ...source, spec: { ...source.spec, replicaOf: { cluster: "other" } } });
+  expect(await check()).toMatch(/^Failed: .*would wait for east\/shop to become the writer/s);
+});
+
+describe("with a source in another Kubernetes cluster", () => {
+  beforeEach(async () => {
+    harness = new OperationTestHarness();
+    await harness.createReadyCluster();
+    harness.kube.putAt("Secret retail/east", {
+      data: { username: btoa("link"), password: btoa("secret"), "ca.crt": btoa("ca") },
+    });
+    const replicaOf = {
+      clusterId: EAST_CLUSTER_ID,
+      endpoints: [{ host: "db.example.com" }],
+      secretName: "east",
+    };
+    harness.applySpec({ ...harness.cluster().spec, replicaOf });
+    reportInventory({});
+    await reportReplication();
+  });
+
+  test("the check says that it has not checked the source", async () => {
+    expect(await check()).toMatch(
+      /^Succeeded: retail\/shop has no problem of its own\..*\nNot checked: whether the source, .+ can reach this cluster/,
+    );
+  });
+
+  test("the check of a forced promotion is complete", async () => {
+    expect(await check({ mode: "forced" })).toMatch(/^Succeeded: retail\/shop can be promoted\.[^\n]*$/);
+  });
+
+  test("the check fails while the cluster reads the source's archive", async () => {
+    const site = { phase: "follows", epoch: 0, writer: "a", isCurrent: true, archive: {} };
+    harness.agents.updateMember("shop-0", { site });
+    await harness.reconcile();
+    expect(await check()).toMatch(/^Failed: .*would wait for this cluster to replicate from the primary of/s);
+  });
+});

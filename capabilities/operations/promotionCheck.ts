@@ -2,8 +2,9 @@
  * A promotion between two clusters with `checkOnly`. It lists what would block the promotion, and which
  * accounts and databases would not work as before. It changes nothing.
  */
-import { findSwitchoverDenial, formatQualifiedName } from "../../api/kinds/access";
+import { formatQualifiedName } from "../../api/kinds/access";
 import { allowsNamespace } from "../../api/kinds/allowedNamespaces";
+import { replicatesFromRemoteCluster } from "../../api/kinds/externalSource";
 import type { MySQLCluster } from "../../api/kinds/mysqlcluster";
 import { MYSQLDATABASE_KIND, type MySQLDatabase } from "../../api/kinds/mysqldatabase";
 import { MYSQLUSER_KIND, type MySQLUser } from "../../api/kinds/mysqluser";
@@ -27,9 +28,11 @@ import {
   buildRefusedOutcome,
   buildCancelledOutcome,
   buildSucceededOutcome,
+  getSourceClusterName,
   type OperationProcedure,
   type OperationSituation,
 } from "./decision";
+import { findReplicationWait, findSourceWait } from "./promotionWaits";
 import type { StepPhase, OperationStatus } from "./status";
 import { findAgentEndpoint } from "../core/lookups/agentEndpoint";
 
@@ -81,9 +84,12 @@ export const promotionCheckProcedure: OperationProcedure<Facts, never> = {
       ...listSecretProblems(situation),
       ...situation.resources.flatMap(listResourceProblems),
     ];
+    const unchecked = listUncheckedNotes(situation);
+    const verdict = unchecked.length > 0 ? "has no problem of its own" : "can be promoted";
     const withNotes = (result: string): string =>
       [
         result,
+        ...unchecked,
         ...listSeriesNotes(situation),
         ...listEncryptionNotes(situation),
         ...listUndeclaredNotes(situation),
@@ -97,7 +103,7 @@ export const promotionCheckProcedure: OperationProcedure<Facts, never> = {
       steps: buildStep("Succeeded"),
       finalOutcome: buildSucceededOutcome(
         withNotes(
-          `${name} can be promoted. Its Secrets, MySQLUsers and MySQLDatabases match the replicated accounts and databases.`,
+          `${name} ${verdict}. Its Secrets, MySQLUsers and MySQLDatabases match the replicated accounts and databases.`,
         ),
       ),
     };
@@ -172,17 +178,24 @@ const readStoredLogins = ({ kube, name, namespace }: ReconcileContext) =>
   );
 
 /** A forced promotion does not need the source. */
-function listReplicationProblems({ cluster, operation, source }: CheckSituation): string[] {
-  if (operation.spec.promote?.mode === "forced") return [];
-  const { state = "absent", message = "" } = cluster.status?.replicaOf ?? {};
-  const denial = source && findSwitchoverDenial(cluster, source);
-  return [
-    ...(state === "Following"
-      ? []
-      : [`status.replicaOf.state is ${state}, and a promotion would wait for Following. ${message}`.trim()]),
-    ...(denial ? [`${denial.cause}. ${denial.remedy}`] : []),
-  ];
+const needsSource = ({ operation }: CheckSituation): boolean => operation.spec.promote?.mode !== "forced";
+
+function listReplicationProblems(situation: CheckSituation): string[] {
+  if (!needsSource(situation)) return [];
+  const { cluster, source } = situation;
+  const isLocal = cluster.spec.replicaOf !== undefined && !replicatesFromRemoteCluster(cluster.spec);
+  return [findReplicationWait(situation), isLocal ? findSourceWait(situation, source) : undefined]
+    .filter((wait) => wait !== undefined)
+    .map((wait) => `A promotion would wait for ${wait}.`);
 }
+
+/** Only the controller of a remote source can read its spec and status. */
+const listUncheckedNotes = (situation: CheckSituation): string[] =>
+  needsSource(situation) && replicatesFromRemoteCluster(situation.cluster.spec)
+    ? [
+        `Not checked: whether the source, ${getSourceClusterName(situation)}, can reach this cluster and replicate from it. A promotion waits until it can reach it. On the source, spec.replicaOf must refer to this cluster, status.replicaOf.state must be Writing, and status.replicaOf.message must not say that this cluster's state is unknown.`,
+      ]
+    : [];
 
 function listSeriesProblems({ cluster, sourceSeries }: CheckSituation): string[] {
   const upgrade = describeNewerSource(cluster, sourceSeries);

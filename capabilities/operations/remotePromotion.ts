@@ -4,16 +4,18 @@
  * Neither spec changes.
  */
 import { getErrorMessage } from "../../utils/errorMessage";
-import { SITE_PHASE, WRITER_ACTION, PROMOTION_REQUEST_TTL_MS } from "../../api/wire/site";
+import { WRITER_ACTION, PROMOTION_REQUEST_TTL_MS } from "../../api/wire/site";
 import { createOwnPrimaryClient } from "../core/lookups/siteClients";
 import {
   acceptsWrites,
   getPreOperationValue,
+  getSourceClusterName,
   buildCancelledOutcome,
   buildSucceededOutcome,
   type OperationProcedure,
 } from "./decision";
 import { addBlockingSession, describePromotedCluster } from "./promoteMessages";
+import { findReplicationWait } from "./promotionWaits";
 import type { StepPhase, OperationStatus, OperationStepState } from "./status";
 
 /** The key in `status.before` for the remote cluster's name. */
@@ -30,14 +32,10 @@ const buildStep = (phase: StepPhase): readonly OperationStepState[] => [
 export const isRemotePromotion = ({ before }: OperationStatus): boolean => before?.[SOURCE_KEY] !== undefined;
 
 export const remotePromotionProcedure: OperationProcedure<object, "request" | "stop"> = {
-  begin({ cluster, members }) {
-    const { source = "the other cluster", state = "", message = state } = cluster.status?.replicaOf ?? {};
-    const { phase, archive } = members.leader?.site ?? {};
-    return state === "Following" && phase === SITE_PHASE.replica && archive === undefined
-      ? { steps: buildStep("Pending"), before: { [SOURCE_KEY]: source } }
-      : {
-          waitsFor: `this cluster to replicate from the primary of ${source}: ${message.replace(/\.$/, "")}`,
-        };
+  begin(situation) {
+    const waitsFor = findReplicationWait(situation);
+    if (waitsFor !== undefined) return { waitsFor };
+    return { steps: buildStep("Pending"), before: { [SOURCE_KEY]: getSourceClusterName(situation) } };
   },
   decideNext(situation) {
     const { name, namespace } = situation.cluster.metadata;
