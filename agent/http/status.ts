@@ -117,6 +117,7 @@ export function buildMemberStatus(input: MemberStatusInput): MemberStatus {
     heldEvents: snapshot.heldEvents,
     binlogAccounts: snapshot.binlogAccounts,
     lockedAccounts: snapshot.lockedAccounts,
+    hasCopiedAccounts: snapshot.hasCopiedAccounts,
     accountsRefusedBehindProxy: snapshot.accountsRefusedBehindProxy,
     unusedBinlogUsers: snapshot.unusedBinlogUsers,
     replicaClusters: snapshot.replicaClusters,

@@ -36,6 +36,7 @@ export const CONDITION_REASONS = {
     "SecretIncomplete",
     "NotPublished",
     "OneZone",
+    "CopiedAccounts",
     "ReadOnly",
     "Stopped",
     "Restarting",

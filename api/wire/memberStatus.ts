@@ -407,6 +407,8 @@ export const MEMBER_STATUS_SCHEMA = objectSchema({
   binlogAccounts: maybe(BINLOG_ACCOUNTS_SCHEMA),
   /** On a writable primary, once it has read its accounts. */
   lockedAccounts: maybe(LOCKED_ACCOUNTS_SCHEMA),
+  /** Every network login is refused, until the copied accounts are locked or have caught up with the source. */
+  hasCopiedAccounts: trueOrAbsentSchema,
   /** The accounts, as user@host, whose restricted host matches a proxy's address. */
   accountsRefusedBehindProxy: maybe(listSchema(stringSchema)),
   /** The users that have retained direct access to the binary log, and have long not used it on this member. */

@@ -332,7 +332,7 @@ test("a rejoined replica is not ready until it has caught up", () => {
 test("the phase says that a new replica cluster refuses logins", () => {
   const state = voter({ role: leader("open") });
   const input = { state, now: 1000, wallClockMs: 1_800_000_000_000, gateOpen: true, snapshot: {} };
-  const { phase } = buildMemberStatus({
+  const { phase, hasCopiedAccounts } = buildMemberStatus({
     member: summariseRaftMember(state),
     report: buildRaftStatusReport(input),
     ready: true,
@@ -345,6 +345,7 @@ test("the phase says that a new replica cluster refuses logins", () => {
     certificatesDigest: "",
   });
   expect(phase).toMatch(/^\w.*; refusing logins until/);
+  expect(hasCopiedAccounts).toBe(true);
 });
 
 test("only the leader reports the number of responsive voters", () => {

@@ -287,6 +287,22 @@ describe("bootstrapping from a MySQLBackup", () => {
     expect(harness.getJobConfig(harness.jobs()[0])).toMatchObject({ acceptDifferences: ["missingCommits"] });
   });
 
+  test("does not say that the backup's accounts can log in to a replica cluster", async () => {
+    backup(STATUS);
+    const replicaOf = {
+      clusterId: "eeeeeeee-0000-4000-8000-000000000001",
+      endpoints: [{ host: "db.example.com" }],
+      secretName: "east",
+    };
+    harness.kube.putAt("Secret retail/east", { data: { username: btoa("link"), password: btoa("secret") } });
+    await harness.createCluster({ replicaOf, bootstrap: { restore: { backup: "nightly" } } });
+    harness.startJobs();
+    harness.finishJob(JOB, { ...SUCCESSFUL_BACKUP_RESULT, path: PATH, accounts: ["report@%"] });
+    await harness.reconcile();
+    expect(harness.events("Succeeded").join()).toContain("Restored nightly");
+    expect(harness.events("Succeeded").join()).not.toContain("report@%");
+  });
+
   test("lists unmanaged accounts that keep their old passwords in the status and the event", async () => {
     backup(STATUS);
     const spec = { cluster: "shop", name: "api" };

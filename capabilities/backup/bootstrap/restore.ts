@@ -141,7 +141,12 @@ async function planSnapshotJob(context: ReconcileContext, name: string): Promise
     activity: `Restoring ${path}`,
     failurePrefix: "The restore from spec.storage.dataSource failed",
     describeOutcome: (result) =>
-      describeOutcome(result, { location: path, backup: undefined, declaredAccounts }),
+      describeOutcome(result, {
+        location: path,
+        backup: undefined,
+        declaredAccounts,
+        follows: cluster.spec.replicaOf !== undefined,
+      }),
     inputsVersion: String(cluster.metadata.generation),
   };
 }
@@ -191,6 +196,7 @@ async function planRestoreJob(
         location: formatStoreUrl(resolvedStore.location, result.path),
         backup,
         declaredAccounts,
+        follows: cluster.spec.replicaOf !== undefined,
       }),
     inputsVersion: String(cluster.metadata.generation),
     warning: describeNewerBackup(context.name, restoreSpec, backups),
@@ -286,14 +292,17 @@ function describeOutcome(
     location,
     backup,
     declaredAccounts,
+    follows,
   }: {
     readonly location: string;
     readonly backup: string | undefined;
     readonly declaredAccounts: readonly string[];
+    /** A replica cluster admits clients with its source's accounts, not with the backup's. */
+    readonly follows: boolean;
   },
 ): NonNullable<ReturnType<NonNullable<BootstrapJobPlan["describeOutcome"]>>> {
   const managed = [...declaredAccounts, ...(application ? [application.username] : [])];
-  const accounts = all.filter((one) => !managed.some((name) => one.startsWith(`${name}@`)));
+  const accounts = follows ? [] : all.filter((one) => !managed.some((name) => one.startsWith(`${name}@`)));
   const until = restoredTo === undefined ? "" : ` and replayed transactions up to ${restoredTo}`;
   const restored: NonNullable<ObservedClusterState["restored"]> = {
     ...(backup !== undefined && { backup }),

@@ -1,5 +1,6 @@
 /** Derives Available, FaultTolerant and Replicating from the members' reports. */
 import { NEXT_STEP_INTRODUCTION } from "../../../api/kinds/conditions";
+import { parseDurationMs } from "../../../api/kinds/duration";
 import { describeCloneProgress } from "../../../api/wire/clone";
 import type { MemberStatus } from "../../../api/wire/memberStatus";
 import { usesEphemeralStorage } from "../../../api/kinds/ephemeralStorage";
@@ -81,11 +82,25 @@ function buildAvailableCondition(facts: ClusterStatusContext): ConditionFinding 
       "ReadOnly",
       `${follower.name} is read-only because another site may be the writer. See status.replicaOf.message.`,
     );
+  const refusing = writers.find(({ hasCopiedAccounts }) => hasCopiedAccounts);
+  if (refusing) return falseCondition("Available", "CopiedAccounts", describeLoginRefusal(facts, refusing));
   if (follower) return trueCondition("Available", describeStandbyPrimary(facts, follower));
   const closed = writers.every(({ refusesWrites }) => refusesWrites === true);
   return closed
     ? falseCondition("Available", "ReadOnly", describeReadOnlyPrimary(facts))
     : trueCondition("Available", writers.map(describeWritablePrimary).join(" "));
+}
+
+function describeLoginRefusal({ cluster }: ClusterStatusContext, { name, site }: MemberStatus): string {
+  const refusal = `${name} refuses all network clients (error 2013), because the source may have withdrawn the copied accounts.`;
+  if (site === undefined || site.phase === SITE_PHASE.writer)
+    return `${refusal} A copy of a cluster admits clients once it has locked them. If this cluster was promoted before it had caught up, review the accounts as root, and then run: DELETE FROM porpoise.account WHERE name = 'copied accounts'`;
+  const { delay = "0s" } = cluster.spec.replicaOf ?? {};
+  const wait =
+    parseDurationMs(delay) === 0
+      ? ""
+      : ` With spec.replicaOf.delay, that takes up to ${delay} longer, and a failover or restart starts the wait again. To admit clients sooner, set the delay to 0s until then.`;
+  return `${refusal} It admits clients once it has applied the transactions that the source had at their first contact.${wait}`;
 }
 
 const describeStandbyPrimary = ({ cluster, observed }: ClusterStatusContext, leader: MemberStatus): string =>

@@ -57,6 +57,7 @@ const ACTION_BY_REASON: Readonly<Record<ClusterReason, string>> = {
   ExternalAcknowledger: "make the external replica asynchronous",
   DataSafetyFixMissing: "the agents are replaced automatically; see status.rollout.waitingFor",
   LossyAsync: "set spec.topology to raft if a failover must not lose commits",
+  CopiedAccounts: "wait, or follow the instructions in the message (docs/disaster-recovery.md)",
   ReadOnly:
     "if spec.readOnly is set, set it to false to accept writes; otherwise, see status.replicaOf.message",
   Stopped: "set spec.stopped to false to start the cluster",

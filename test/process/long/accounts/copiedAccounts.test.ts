@@ -245,13 +245,19 @@ test.each([
 );
 
 /** Starts a replica cluster on the backup, without its link. */
-async function startReplicaCluster(members: number, { isFar = false } = {}) {
+async function startReplicaCluster(members: number, { isFar = false, delayMs = 0 } = {}) {
   const data = mkdtempSync(join(source.directory, "volume-"));
   const request = { store: getDirectoryStore(source), path: paths.backup, data, follows: true };
   await runJob("restore", prepareRestoreJobConfig(source, request));
   const sites = new TwoSiteHarness(COPY_SUBNET - 1);
   onTestFinished(() => sites.stopLink("b"));
-  const site = { ...sites.getSourceSettings("b"), clusterId: source.intent.clusterId, begins: true, isFar };
+  const site = {
+    ...sites.getSourceSettings("b"),
+    clusterId: source.intent.clusterId,
+    begins: true,
+    isFar,
+    delayMs,
+  };
   const clusterId = SITE_CLUSTER_IDS.b;
   const cluster = await startRelaxedCluster({
     subnet: COPY_SUBNET,
@@ -286,6 +292,27 @@ test("a replica cluster admits no login of its backup on any member, until it ha
   };
   await waitUntil("both members to admit the current password", isOpen, LIMIT_MS);
   expect(admitted).not.toContain("report:Report-1");
+}, 600_000);
+
+test("a delayed replica cluster admits clients after its delay, although its source keeps writing", async () => {
+  const delayMs = 8_000;
+  const { sites, listAdmittedByMember } = await startReplicaCluster(1, { delayMs });
+  const leader = await sites.leader("b");
+  const write = () => primary.sql("INSERT INTO app.orders SELECT MAX(id) + 1 FROM app.orders");
+  await write();
+  const writtenAt = performance.now();
+  await sites.link("b");
+  expect((await leader.status()).hasCopiedAccounts).toBe(true);
+  const isOpen = async () => {
+    await write();
+    return (await listAdmittedByMember()).flat().length > 0;
+  };
+  await waitUntil("the replica cluster to admit clients", isOpen, 60_000);
+  // MySQL measures the delay in whole seconds.
+  expect(performance.now() - writtenAt).toBeGreaterThan(delayMs - 2_000);
+  await expect
+    .poll(async () => (await leader.status()).hasCopiedAccounts, { timeout: 10_000 })
+    .toBeUndefined();
 }, 600_000);
 
 test("a replica cluster that is promoted before it has caught up admits clients only when root allows it", async () => {
