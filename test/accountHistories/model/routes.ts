@@ -24,8 +24,8 @@ export function judgeLogin(user: User, login: Login, via: Via): LoginVerdict {
   const general = logIn({ ...user, accounts: user.accounts.filter(({ host }) => host === "%") }, login);
   if (route === "haproxy") return { account: general, isRequired: true };
   const isSupported = login.transport !== "x509" && (route !== "router" || login.transport === "ssl");
-  // ProxySQL knows only the accounts that are declared.
-  if (route === "proxysql" && !user.spec) return { account: general, isRequired: false };
+  const isKnownToProxysql = user.spec !== undefined && login.password >= (user.firstProxyPassword ?? 0);
+  if (route === "proxysql" && !isKnownToProxysql) return { account: general, isRequired: false };
   if (route !== "gateway") return { account: general, isRequired: isSupported };
   const hasOwnHost = user.accounts.some(({ host }) => host !== "%" && HOSTS[host]?.includes(login.address));
   return { account: logIn(user, login), isRequired: isSupported && !hasOwnHost };

@@ -41,6 +41,8 @@ export interface User {
   passwordCount: number;
   /** The passwords up to this number were withdrawn, and not merely replaced. */
   withdrawnUpTo: number;
+  /** ProxySQL does not know the passwords below this number, because they were replaced before it last learned the account. */
+  firstProxyPassword?: number;
   isOverlapOver: boolean;
   compromises: number;
   /** Why the spec does not take full effect. */

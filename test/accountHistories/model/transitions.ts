@@ -150,6 +150,7 @@ function converge(state: State): State {
   for (const user of state.users) if (!user.isRetained) convergeLogins(state, user);
   for (const user of state.users) {
     for (const account of user.accounts) account.roles = account.roles.filter((role) => isRole(state, role));
+    if (!isPresent(user) || user.isLocked) user.firstProxyPassword = user.passwordCount;
     user.obstacles = listHostObstacles(user);
     if (user.spec && isPresent(user))
       for (const account of user.accounts) convergeGrants(state, user, user.spec, account);
