@@ -148,9 +148,9 @@ function converge(state: State): State {
       state.data.databases[name] = { tables: [], ...state.data.databases[name], isReadOnly: spec.readOnly };
   }
   for (const user of state.users) if (!user.isRetained) convergeLogins(state, user);
+  state.users.forEach(forgetProxyPasswords);
   for (const user of state.users) {
     for (const account of user.accounts) account.roles = account.roles.filter((role) => isRole(state, role));
-    if (!isPresent(user) || user.isLocked) user.firstProxyPassword = user.passwordCount;
     user.obstacles = listHostObstacles(user);
     if (user.spec && isPresent(user))
       for (const account of user.accounts) convergeGrants(state, user, user.spec, account);
@@ -265,4 +265,8 @@ function convergeGrants(state: State, user: User, spec: UserSpec, account: Accou
   );
   account.mayUsePattern = !isUsingRoles(state, user);
   account.roles = [...roles];
+}
+
+function forgetProxyPasswords(user: User): void {
+  if (!isPresent(user) || user.isLocked) user.firstProxyPassword = user.passwordCount;
 }
