@@ -25,7 +25,7 @@ export type KnownPasswords = ReadonlyMap<string, readonly string[]>;
 
 export class RestoredCopy {
   private constructor(
-    private readonly source: LoopbackAccountsController,
+    private readonly source: SharedCluster,
     private readonly controller: LoopbackAccountsController,
     private readonly primary: LoopbackInstance,
     private readonly certificate: ClientCertificate,
@@ -43,7 +43,7 @@ export class RestoredCopy {
     try {
       const primary = await initialiseCluster(cluster, CLUSTER_TIMEOUT_MS);
       const { certificate: cert, key } = await cluster.authority.issue(["client"], []);
-      await work(new RestoredCopy(shared.controller, controller, primary, { cert, key }));
+      await work(new RestoredCopy(shared, controller, primary, { cert, key }));
     } finally {
       await controller.close();
       await cluster.close();
@@ -90,13 +90,13 @@ export class RestoredCopy {
   private async applyManifests({ users, databases }: State): Promise<Set<string>> {
     const applied = new Set<string>();
     const apply = async (name: string, id: ResourceName): Promise<void> => {
-      const { spec } = findResource(this.source.kube, id) ?? {};
+      const { spec } = findResource(this.source.controller.kube, id) ?? {};
       if (spec && (await applyResource(this.controller.kube, id, spec)) === undefined) applied.add(name);
     };
     for (const { name, namespace } of databases)
       await apply(name, { kind: "MySQLDatabase", namespace, name: toResourceName(name) });
     for (const { name, namespace } of users) {
-      const secret = this.source.readSecret(`${name}-own`, namespace);
+      const secret = this.source.controller.readSecret(`${name}-own`, namespace);
       if (secret) this.controller.putSecret(`${name}-own`, secret, name, namespace);
       await apply(name, { kind: "MySQLUser", namespace, name });
     }
@@ -116,7 +116,11 @@ export class RestoredCopy {
       }
       try {
         if (!account) return [`${subject} can log in`];
-        const { required, possible } = onDirectConnection(getPermissions(state, user, account));
+        const granted = getPermissions(state, user, account);
+        const direct = onDirectConnection(granted);
+        // A group's accounts stream directly, and a Raft cluster withdraws that only once it has gone unused.
+        const { required } = direct;
+        const { possible } = this.source.usesGroupReplication ? granted : direct;
         const shown = await readShownRights(client, state);
         const listed = [...shown, ...required].map((right) => [right, shown.has(right)] as const);
         const wrong = [...listed, ...(await tryStatements(client, state, true))].filter(([right, has]) =>
