@@ -27,6 +27,7 @@ const TABLES = `
   CREATE TABLE mysql_query_rules (rule_id INTEGER PRIMARY KEY, error_msg VARCHAR, comment VARCHAR);
   CREATE TABLE stats_mysql_query_rules (rule_id INTEGER PRIMARY KEY, hits INT NOT NULL);
   CREATE TABLE stats_mysql_connection_pool (hostgroup INT, ConnUsed INT);
+  CREATE TABLE stats_mysql_processlist (SessionID INTEGER PRIMARY KEY, user VARCHAR);
   INSERT INTO mysql_query_rules (rule_id) VALUES (1);
   INSERT INTO stats_mysql_query_rules VALUES (1, 0);
   INSERT INTO global_variables VALUES ('mysql-auto_increment_delay_multiplex', '5');
@@ -51,7 +52,7 @@ export class FakeProxysql {
   private readonly server: MysqlProtocolServer;
   /** The tables as they were last loaded to runtime. */
   readonly runtime: { SERVERS: readonly Row[]; USERS: readonly Row[] } = { SERVERS: [], USERS: [] };
-  /** The other LOAD, SAVE and PROXYSQL commands received. */
+  /** The other LOAD, SAVE, PROXYSQL and KILL commands received. */
   readonly adminCommands: string[] = [];
 
   constructor(run: string) {
@@ -79,7 +80,7 @@ export class FakeProxysql {
     }
     if (statement === "LOAD MYSQL QUERY RULES TO RUNTIME")
       this.sql("UPDATE stats_mysql_query_rules SET hits=0");
-    if (/^(LOAD|SAVE|PROXYSQL) /.test(statement)) {
+    if (/^(LOAD|SAVE|PROXYSQL|KILL) /.test(statement)) {
       this.adminCommands.push(statement);
       return undefined;
     }

@@ -61,6 +61,22 @@ test("applies a rotated password before the previous one is removed, and never l
   expect(logged.join()).not.toContain("-password");
 });
 
+test("ends the sessions of an account once, when it starts to require TLS", async () => {
+  const other: ProxyAccount = { name: "other", passwords: ["one"] };
+  const strict: ProxyAccount = { name: "app", passwords: ["one"], needsTls: true };
+  write([{ name: "app", passwords: ["one"] }, other]);
+  await waitUntil("the accounts", async () => driver.isUp());
+  proxysql.sql("INSERT INTO stats_mysql_processlist VALUES (1, 'app'), (2, 'other')");
+  const listKills = (): string[] => proxysql.adminCommands.filter((one) => one.startsWith("KILL"));
+  write([strict, other]);
+  await waitUntil("the session to be ended", async () => listKills().length > 0);
+  for (const password of ["two", "three"]) {
+    write([{ ...strict, passwords: [password] }, other]);
+    await waitUntil("the next password", async () => users().includes(password));
+  }
+  expect(listKills()).toEqual(["KILL CONNECTION 1"]);
+});
+
 test("reapplies the servers and accounts after ProxySQL restarts", async () => {
   write([{ name: "app", passwords: ["one"] }]);
   void driver.setBackends(

@@ -122,14 +122,19 @@ export class ProxysqlDriver implements ProxyDriver {
     const text = await readFile(join(this.config.accounts, PROXY_ACCOUNTS_FILE), "utf8").catch(
       () => undefined,
     );
-    if (text === undefined) return;
+    if (text === undefined || this.appliedDigests.get("accounts") === computeDigest(text)) return;
     const accounts = JSON.parse(text) as readonly ProxyAccount[];
     const logFields = { accounts: accounts.length };
+    const restricted = await admin.query("SELECT username FROM mysql_users WHERE use_ssl=1");
+    const wasRestricted = new Set(restricted.map(({ username }) => username));
     await this.applyIfChanged(admin, "accounts", {
       digest: computeDigest(text),
       statements: buildProxysqlAccountStatements(accounts, this.config.requiresTls),
       logFields,
     });
+    // MySQL cannot end a session that began without TLS, because it sees only ProxySQL's own connections.
+    const tightened = accounts.filter(({ name, needsTls }) => needsTls && !wasRestricted.has(name));
+    if (tightened.length > 0) await endSessions(admin, new Set(tightened.map(({ name }) => name)));
   }
 
   /** Reloads the certificate when it changes. ProxySQL reads the initial one at startup. */
@@ -165,6 +170,13 @@ export class ProxysqlDriver implements ProxyDriver {
     this.log("exiting because ProxySQL has no such variable", { variable: unknown });
     process.exit(1);
   }
+}
+
+async function endSessions(admin: ProxysqlAdminConnection, users: ReadonlySet<unknown>): Promise<void> {
+  const sessions = await admin.query("SELECT SessionID AS id, user FROM stats_mysql_processlist");
+  // A session may have ended meanwhile.
+  for (const { id } of sessions.filter(({ user }) => users.has(user)))
+    await admin.execute([`KILL CONNECTION ${Number(id)}`]).catch(() => undefined);
 }
 
 const computeDigest = (text: string): string => createHash("sha256").update(text).digest("hex");

@@ -20,7 +20,7 @@ import {
   startProxysqlPod,
   type ProxysqlPod,
 } from "../../../kit/proxy/proxysql";
-import { waitUntil } from "../../../kit/waits";
+import { waitFor, waitUntil } from "../../../kit/waits";
 import { connectToEndpoint, identifyConnectedMember, identifyRoutedMember } from "../../../kit/proxy/backend";
 import { listProxyPortNames } from "../../../kit/proxy/clients";
 import { ReconnectingWriters, type ClientEndpoint } from "../../../kit/clients/reconnectingWriters";
@@ -94,6 +94,22 @@ describe.runIf(PROXYSQL_BINARY_PATH !== undefined)("ProxySQL", () => {
       connection?.destroy();
       return name !== undefined && name !== primary.name;
     });
+  });
+
+  test("ends an idle session without TLS when its account starts to require TLS", async () => {
+    await primary.sql("CREATE USER tightened IDENTIFIED BY 'one'");
+    const account = { name: "tightened", passwords: ["one"] };
+    await pod.writeAccounts([APP, account]);
+    const options = { ...proxyAddress(PROXY_PORTS.write), user: "tightened", password: "one" };
+    const session = await waitFor("the login", { deadlineMs: 30_000 }, () =>
+      createConnection(options).then((value) => ({ value }), String),
+    );
+    let isClosed = false;
+    session.on("error", () => (isClosed = true));
+    await session.query("DO 1");
+    await pod.writeAccounts([APP, { ...account, needsTls: true }]);
+    await waitUntil("the session to end", async () => isClosed);
+    await expect(createConnection(options)).rejects.toMatchObject({ errno: 1045 });
   });
 
   test("rejects no known account after ProxySQL or its sidecar restarts", async () => {
