@@ -12,14 +12,12 @@ import {
   type Login,
   type Permissions,
 } from "./model/expectations";
-import { STREAM, toRight, type Right } from "./model/privileges";
+import type { Right } from "./model/privileges";
 import { judgeLogin, sharesConnections } from "./model/routes";
 import { findByName, type State, type User } from "./model/state";
 import { CLIENT_ADDRESSES, REQUIREMENTS, type ClusterEvent } from "./model/steps";
 import type { Route } from "./routes";
 import type { SharedCluster } from "./sharedCluster";
-
-const STREAMING = new Set([toRight(STREAM, { database: "*", table: "*" })]);
 
 export interface Problem {
   /** `excess` is access that should have ended, and has a deadline. `final` cannot go away by waiting. */
@@ -228,11 +226,9 @@ export class UserAccessChecker {
       await runQuery(connection, `USE ${database}`).catch(() => undefined);
   }
 
-  /** With Raft, only the gateway streams the binary log. A group has no such restriction, so the check omits it. */
   private onRoute(permissions: Permissions, route: Route | undefined): Permissions {
-    const direct = onDirectConnection(permissions);
-    if (this.shared.usesGroupReplication) return { ...direct, possible: direct.possible.union(STREAMING) };
-    return route?.name === "gateway" ? permissions : direct;
+    const { usesGroupReplication: isGroup } = this.shared;
+    return route?.name === "gateway" && !isGroup ? permissions : onDirectConnection(permissions, isGroup);
   }
 
   private describe({ member, route }: Target): string {

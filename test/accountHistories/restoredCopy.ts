@@ -116,11 +116,11 @@ export class RestoredCopy {
       }
       try {
         if (!account) return [`${subject} can log in`];
-        const granted = getPermissions(state, user, account);
-        const direct = onDirectConnection(granted);
-        // A group's accounts stream directly, and a Raft cluster withdraws that only once it has gone unused.
-        const { required } = direct;
-        const { possible } = this.source.usesGroupReplication ? granted : direct;
+        // A group's accounts may stream directly, and a Raft cluster withdraws that only once it has gone unused.
+        const { required, possible } = onDirectConnection(
+          getPermissions(state, user, account),
+          this.source.usesGroupReplication,
+        );
         const shown = await readShownRights(client, state);
         const listed = [...shown, ...required].map((right) => [right, shown.has(right)] as const);
         const wrong = [...listed, ...(await tryStatements(client, state, true))].filter(([right, has]) =>

@@ -100,10 +100,12 @@ function computePermissions(state: State, user: User, account: Account): Permiss
   return { required: new Set(required), possible: applyRights(possible, targets, levels) };
 }
 
-/** No declared account can stream the binary log from a member itself. */
-export function onDirectConnection({ required, possible }: Permissions): Permissions {
+const STREAMING = new Set([toRight(STREAM, { database: "*", table: "*" })]);
+
+/** No declared account can stream the binary log from a Raft member itself. A group has no such restriction. */
+export function onDirectConnection({ required, possible }: Permissions, isGroup = false): Permissions {
   const without = (rights: ReadonlySet<Right>) => new Set([...rights].filter((right) => !isStream(right)));
-  return { required: without(required), possible: without(possible) };
+  return { required: without(required), possible: isGroup ? possible.union(STREAMING) : without(possible) };
 }
 
 const isStream = (right: Right): boolean => parseRight(right).privilege === STREAM;
