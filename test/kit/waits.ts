@@ -34,7 +34,8 @@ export async function waitFor<T>(
       last = result;
     } catch (cause) {
       if (cause instanceof WaitAbandonedError) throw cause;
-      last = getFirstErrorLine(cause);
+      // The last probe may have had too little time, and must not hide what the earlier ones saw.
+      last = Date.now() < end ? getFirstErrorLine(cause) : `${last}; then: ${getFirstErrorLine(cause)}`;
     }
     await sleep(intervalMs);
   } while (Date.now() < end);
