@@ -25,6 +25,7 @@ import { SESSION_IDLE_TIMEOUT_MS, PERSISTENT_SESSIONS_BY_ROLE } from "./connecti
 import { OomKillDetector } from "./lifecycle/oomKills";
 import { AdminSocketRelay } from "./connections/adminSocket";
 import { liftConnectionLimit, liftThroughAdminInterface } from "./connections/connectionLimitLift";
+import { createSerialQueue } from "../runtime/serialQueue";
 import { FlushProxy } from "./connections/flushProxy";
 import { MysqlConnectionKiller } from "./connections/kills";
 import { installFileRules } from "../../lib/keyring/fileRules";
@@ -159,6 +160,8 @@ export class MysqldServer {
   hasRootConflict = false;
   /** This agent has tried to provision the accounts from the Secrets. */
   hasProvisioned = false;
+  /** Keeps a compromise from falling between the check of a mounted password and the statement that sets it. */
+  readonly serialisePasswordChange = createSerialQueue();
   /** Returns what the controller has declared in the current term. */
   getDeclaredAccounts: () => DesiredAccounts | undefined = () => undefined;
   /** The user's own size limit for one commit, in bytes (commitLimit.ts). */

@@ -318,7 +318,12 @@ async function upgradeAccountOptions(
     );
 }
 
-async function provisionItem(server: MysqldServer, session: MysqlSession, item: SystemItem): Promise<void> {
+function provisionItem(server: MysqldServer, session: MysqlSession, item: SystemItem): Promise<void> {
+  const apply = (): Promise<void> => applyItem(server, session, item);
+  return item.login ? server.serialisePasswordChange(apply) : apply();
+}
+
+async function applyItem(server: MysqldServer, session: MysqlSession, item: SystemItem): Promise<void> {
   if (await hasCompromisedPassword(session, item))
     return server.options.log("ignoring a password that was withdrawn as compromised", {
       account: item.name,

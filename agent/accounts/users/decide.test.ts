@@ -1,8 +1,9 @@
 import { expect, test } from "vitest";
+import { hashMysqlPassword } from "../../../api/mysql/passwordHash";
 import { quoteAccount } from "../../../api/mysql/quote";
 import type { DesiredUser } from "../../../api/wire/users";
 import { applyPlan } from "./applyPlan";
-import { planUserChanges, type UserPlanContext } from "./decide";
+import { planSecretAccountPasswords, planUserChanges, type UserPlanContext } from "./decide";
 import { buildDesiredAccounts } from "./desiredAccounts";
 import type { ExistingMysqlAccount } from "./mysqlAccounts";
 
@@ -69,6 +70,21 @@ test("a stricter requirement or a compromise ends sessions, unless the account w
     planEdit({ locked: isClosed }, stricter, { isClosed }).changes.map(({ withdraws }) => withdraws?.user);
   expect(listWithdrawals(false)).toEqual(["api", "api"]);
   expect(listWithdrawals(true)).toEqual([undefined, undefined]);
+});
+
+test.each([
+  ["leaked", true],
+  ["later", false],
+])("with a compromised password mounted, the password %s is replaced at once: %s", (current, isReplaced) => {
+  const compromisedAt = "2027-01-01T00:00:00Z";
+  const state = { compromisedAt, compromisedHashes: [hashMysqlPassword("leaked")] };
+  const [account] = buildAccounts({ hashes: [hashMysqlPassword(current)] }, state);
+  const { changes } = planSecretAccountPasswords(
+    { owner: "Secret shop-app", name: "api", hashes: [hashMysqlPassword("new")], compromisedAt },
+    new Map([[quoteAccount("api", "%"), account!]]),
+    { username: "api", password: "leaked" },
+  );
+  expect(changes.length > 0).toBe(isReplaced);
 });
 
 const READ_APP = { grants: [{ scope: "app.*", privileges: ["SELECT"] }] };

@@ -234,9 +234,13 @@ export function planSecretAccountPasswords(
   const isDone = found.length > 0 && changes.length === 0;
   // If a user changed the Secret while the controller was unavailable, the controller's request is stale. A
   // compromised password cannot wait until this pod has the new Secret.
-  const isUrgent = found.some((one) => planCompromise(compromisedAt, one).length > 0);
   const isMounted = (hash: string): boolean =>
     account !== undefined && matchesPasswordHash(hash, account.password);
+  const isUrgent = found.some(
+    (one) =>
+      planCompromise(compromisedAt, one).length > 0 ||
+      (one.compromisedHashes.some(isMounted) && one.hashes.some(isMounted)),
+  );
   const isOld =
     !isDone &&
     !isUrgent &&

@@ -286,7 +286,9 @@ export class DeclaredAccountsReconciler {
       for (const plan of groups.get(group) ?? []) {
         if (this.declaration !== declaration) return;
         const isNewFailure = this.failures.get(plan.key) === undefined;
-        await this.applyOne("declared", plan, digests.get(plan.key));
+        const apply = () => this.applyOne("declared", plan, digests.get(plan.key));
+        const setsPassword = plan.changes.some((change) => change.setsPassword);
+        await (setsPassword ? this.server.serialisePasswordChange(apply) : apply());
         // A new failure is retried once, because another resource may since have created a role.
         if (this.failures.get(plan.key) && !isNewFailure) settled.add(plan.key);
       }
