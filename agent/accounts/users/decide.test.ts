@@ -81,7 +81,7 @@ test.each([
   const [account] = buildAccounts({ hashes: [hashMysqlPassword(current)] }, state);
   const { changes } = planSecretAccountPasswords(
     { owner: "Secret shop-app", name: "api", hashes: [hashMysqlPassword("new")], compromisedAt },
-    new Map([[quoteAccount("api", "%"), account!]]),
+    new Map([[quoteAccount("api", "%"), account]]),
     { username: "api", password: "leaked" },
   );
   expect(changes.length > 0).toBe(isReplaced);
