@@ -122,13 +122,15 @@ export class ProxysqlDriver implements ProxyDriver {
     const text = await readFile(join(this.config.accounts, PROXY_ACCOUNTS_FILE), "utf8").catch(
       () => undefined,
     );
-    if (text === undefined || this.appliedDigests.get("accounts") === computeDigest(text)) return;
+    if (text === undefined) return;
+    const digest = computeDigest(text);
+    if (this.appliedDigests.get("accounts") === digest) return;
     const accounts = JSON.parse(text) as readonly ProxyAccount[];
     const logFields = { accounts: accounts.length };
     const restricted = await admin.query("SELECT username FROM mysql_users WHERE use_ssl=1");
     const wasRestricted = new Set(restricted.map(({ username }) => username));
     await this.applyIfChanged(admin, "accounts", {
-      digest: computeDigest(text),
+      digest,
       statements: buildProxysqlAccountStatements(accounts, this.config.requiresTls),
       logFields,
     });
